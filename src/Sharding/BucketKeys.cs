@@ -47,9 +47,10 @@ internal sealed class BucketKeys
     /// <summary>True when keys may be missing: they have to be collected anew.</summary>
     public bool IsOver => Volatile.Read(ref isOver);
 
-    /// <summary>True when all rows of some buckets can be found by this.</summary>
+    /// <summary>True when all rows of some buckets can be found by this. Another definition may have noted rows by another key.</summary>
     public bool Covers(SpreadTable other, IReadOnlyCollection<int> buckets) =>
-        !IsOver && other.SpaceId == table.SpaceId && other.KeyFields.SequenceEqual(table.KeyFields) && other.PrimaryFields.SequenceEqual(table.PrimaryFields) && buckets.All(bucket => keys[bucket] is not null);
+        !IsOver && other.SpaceId == table.SpaceId && ReferenceEquals(other.Definition, table.Definition)
+        && buckets.All(bucket => keys[bucket] is not null);
 
     /// <summary>Adds a row that the view has, if it is of these buckets.</summary>
     public void Add(ReadOnlySpan<byte> row)

@@ -30,6 +30,9 @@ public interface IMovableRows
     /// <inheritdoc cref="Coordinator.RangesOf"/>
     IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table);
 
+    /// <summary>True when a database or schema is placed. It costs less than <see cref="Tables"/>.</summary>
+    bool HasPlacements { get; }
+
     /// <summary>Rows of a table, wherever they are, roughly.</summary>
     long EstimateRows(SpreadTable table);
 
@@ -41,10 +44,13 @@ public interface IMovableRows
 }
 
 /// <summary>The cluster's word about who should own which bucket.</summary>
-public interface IBucketPlan : ITierPlaces
+public interface IBucketPlan : ITierPlaces, IPlacements
 {
     /// <summary>By tier; those of which nothing is to be moved are missing.</summary>
     IReadOnlyDictionary<string, TierBuckets> Wanted { get; }
+
+    /// <summary>True while a replicaset other than the home counts as holding rows. Only <see cref="NoteAsync"/> ends that.</summary>
+    bool HasOtherHolders { get; }
 
     /// <summary>Completes when the word may be another one.</summary>
     Task Changed { get; }
@@ -58,6 +64,7 @@ public interface IBucketPlan : ITierPlaces
 /// Brings rows to the replicasets that should own them (docs/internals/sharding.md): runs at the home's primary as long as its reign lasts. Remembers nothing: each step compares what is with what should be.
 ///
 /// V1 A move keeps writers of its table out for about <see cref="MoveTime"/> and the commit, and the mover rests for several times as long as all of it took.
+///    A whole table moves at once, however long that takes.
 /// V2 A table that somebody writes to for long is left for a while, and others go first.
 /// V3 Whatever fails is looked at again later. An owner that is away holds up what concerns it only.
 /// </summary>
@@ -73,6 +80,9 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     private static readonly TimeSpan ObstacleLife = TimeSpan.FromSeconds(30);
 
     private const int RestsAfterMove = 3, FirstRows = 1000, FewestRows = 100, MostRows = 1_000_000, MostTold = 100;
+
+    /// <summary>The space of an obstacle that concerns all tables of a placement.</summary>
+    private const uint NoTable = 0;
 
     private static readonly Task Never = new TaskCompletionSource().Task;
 
@@ -116,11 +126,12 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     internal async Task<TimeSpan> StepAsync(CancellationToken cancel)
     {
         IReadOnlyDictionary<string, TierBuckets> wanted = plan.Wanted;
-        SpreadTable[] tables = wanted.Count == 0 ? [] : [.. rows.Tables.Where(table => wanted.ContainsKey(table.Tier))];
+        SpreadTable[] tables = MovableTables(wanted);
         for (int i = 0; i < tables.Length; i++)
         {
             SpreadTable table = tables[(turn + i) % tables.Length];
-            if (Next(table, wanted[table.Tier]) is { } move)
+            TierBuckets places = table.Replicaset is { } placed ? new([new BucketRange(1, table.BucketCount, placed)]) : wanted[table.Tier];
+            if (Next(table, places) is { } move)
             {
                 // a table is finished before the next one begins, unless it has to be left
                 turn = (turn + i) % tables.Length;
@@ -135,12 +146,35 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
 
         rows.EndMoves();
-        if (wanted.Count > 0)
+        if (wanted.Count > 0 || plan.HasOtherHolders)
         {
             await NoteAsync(wanted, cancel).ConfigureAwait(false);
         }
 
         return Pause;
+    }
+
+    /// <summary>The tables that have a place to go to. A placement that cannot be met is noted as an obstacle.</summary>
+    private SpreadTable[] MovableTables(IReadOnlyDictionary<string, TierBuckets> wanted)
+    {
+        IReadOnlyList<SpreadTable> tables = wanted.Count == 0 && !rows.HasPlacements ? [] : rows.Tables;
+        var closed = new HashSet<string>();
+        foreach (string replicaset in tables.Select(table => table.Replicaset).OfType<string>().Distinct())
+        {
+            if (plan.WhyNotAt(replicaset) is { } problem)
+            {
+                closed.Add(replicaset);
+                NoteObstacle(NoTable, replicaset, $"tables that are placed at {replicaset} stay where they are: {problem.Message}; "
+                    + "place their database or schema elsewhere, or RESET its REPLICASET");
+            }
+        }
+
+        foreach ((uint, string) stale in refused.Keys.Where(key => key.Space == NoTable && !closed.Contains(key.To)))
+        {
+            refused.TryRemove(stale, out _);
+        }
+
+        return [.. tables.Where(table => table.Replicaset is { } placed ? !closed.Contains(placed) : wanted.ContainsKey(table.Tier))];
     }
 
     /// <summary>The next buckets of a table that are elsewhere than they should be, all from one place to another, and all the others; null when there are none, or it is left alone.</summary>
@@ -194,7 +228,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         MovedBuckets moved = default;
         try
         {
-            await plan.ClaimAsync(table.Tier, cancel).ConfigureAwait(false);
+            await (table.Replicaset is null ? plan.ClaimAsync(table.Tier, cancel) : plan.ClaimAtAsync(to, cancel)).ConfigureAwait(false);
             moved = await rows.MoveAsync(table, buckets, next, to, cancel).ConfigureAwait(false);
         }
         catch (DbException problem)
@@ -205,10 +239,8 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         TimeSpan took = time.GetElapsedTime(begun);
         if (obstacle is not null)
         {
-            string why = $"buckets of table {table.Name} cannot move from {from} to {to}: {obstacle}";
-            refused[(table.SpaceId, to)] = (time.GetTimestamp(), why);
+            NoteObstacle(table.SpaceId, to, $"buckets of table {table.Name} cannot move from {from} to {to}: {obstacle}");
             turn++;
-            Tell(why);
             return took;
         }
 
@@ -236,13 +268,19 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
     }
 
+    private void NoteObstacle(uint space, string to, string why)
+    {
+        refused[(space, to)] = (time.GetTimestamp(), why);
+        Tell(why);
+    }
+
     private bool IsLeftAlone(SpreadTable table, string to) =>
         refused.TryGetValue((table.SpaceId, to), out (long At, string) last) && time.GetElapsedTime(last.At) < Pause;
 
     private async ValueTask NoteAsync(IReadOnlyDictionary<string, TierBuckets> wanted, CancellationToken cancel)
     {
         notedAt = time.GetTimestamp();
-        ILookup<string, SpreadTable> tables = rows.Tables.ToLookup(table => table.Tier);
+        ILookup<string, SpreadTable> tables = rows.Tables.Where(table => table.Replicaset is null).ToLookup(table => table.Tier);
         await plan.NoteAsync(wanted.ToDictionary(pair => pair.Key, pair => Arrived(pair.Value.Wanted, tables[pair.Key])), cancel).ConfigureAwait(false);
     }
 

@@ -35,10 +35,12 @@ public sealed partial class Coordinator
     /// <summary>
     /// Brings some buckets of a table to a replicaset, in one transaction: when it ends well they are there. 55P03 soon when the table is being written by a transaction that takes
     /// longer than this may wait (the first move of a table waits for readers too); 08006 when a place is away. Then nothing has happened.
+    /// A whole table moves with all its buckets, whichever are named.
     /// </summary>
     /// <param name="next">Buckets of the table that are going to move after these: when the table has to be looked through, their rows are found too.</param>
     public async Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel)
     {
+        buckets = table.IsWhole ? [.. Enumerable.Range(1, table.BucketCount)] : buckets;
         await moving.Turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
@@ -68,7 +70,13 @@ public sealed partial class Coordinator
     /// <inheritdoc/>
     public bool TryPlace(Transaction home, SpreadTable table)
     {
-        if (environment.Tiers.PlacesIn(table.Tier) is not { } places)
+        // Without a map the table is at the home, where it waits if its replicaset cannot take it.
+        if (table.Replicaset is { } placed && (placed == Home || environment.Placements.WhyNotAt(placed) is not null))
+            return true;
+        IReadOnlyList<BucketRange>? places = table.Replicaset is not { } replicaset ? environment.Tiers.PlacesIn(table.Tier)
+            : environment.Placements.IsClaimedAt(replicaset) ? [new BucketRange(1, table.BucketCount, replicaset)]
+            : null;
+        if (places is null)
             return false;
         ShardMap map = places.Count == 0 ? ShardMap.Unplaced(table.BucketCount, Home) : ShardMap.Of(places);
         ImmutableInterlocked.Update(ref spread, (tables, id) => tables.Add(id), table.SpaceId); // before anybody else can see the table
@@ -77,7 +85,16 @@ public sealed partial class Coordinator
     }
 
     /// <inheritdoc/>
-    public ValueTask ClaimAsync(string tier, CancellationToken cancel) => environment.Tiers.ClaimAsync(tier, cancel);
+    public ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel) => table.Replicaset is { } replicaset
+        ? environment.Placements.ClaimAtAsync(replicaset, cancel)
+        : environment.Tiers.ClaimAsync(table.Tier, cancel);
+
+    /// <inheritdoc/>
+    public void CheckPlace(string replicaset)
+    {
+        if (environment.Placements.WhyNotAt(replicaset) is { } obstacle)
+            throw obstacle;
+    }
 
     /// <summary>
     /// Keeps everybody from making or dropping tables until the result is disposed of; those that were being made are committed or gone. Null when that takes long.

@@ -51,6 +51,8 @@ public sealed record CoordinatorEnvironment
     /// <summary>Where rows of new tables of another tier than the home's go.</summary>
     public ITierPlaces Tiers { get; init; } = new NoTiers();
 
+    public IPlacements Placements { get; init; } = new FixedReplicasets();
+
     private sealed class NoTiers : ITierPlaces
     {
         public IReadOnlyList<BucketRange>? PlacesIn(string tier) => [];
@@ -192,8 +194,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes)
     {
         home.RenewView();
-        ShardMap map = Maps.Seen(home, table);
-        return map.OwnerOf(bucket) == Home && !map.IsUnplaced && !(writes && KeysOf(table.SpaceId) is not null);
+        return Maps.Seen(home, table).IsAt(Home, bucket) && !(writes && KeysOf(table.SpaceId) is not null);
     }
 
     /// <inheritdoc/>

@@ -37,7 +37,7 @@ internal sealed class ShardMap
     public bool IsUnplaced { get; private init; }
 
     /// <summary>Ranges of buckets, from 1 on, each by its last one.</summary>
-    public IReadOnlyList<(int Last, string Owner)> Ranges =>
+    public IReadOnlyList<(int Last, string Owner)> Ranges => field ??=
         [.. Enumerable.Range(1, ownerOf.Length).Where(bucket => bucket == ownerOf.Length || ownerOf[bucket] != ownerOf[bucket - 1]).Select(bucket => (bucket, OwnerOf(bucket)))];
 
     /// <summary>Keys of all maps in <c>_schema</c>.</summary>
@@ -88,6 +88,10 @@ internal sealed class ShardMap
 
     /// <param name="bucket">From 1.</param>
     public string OwnerOf(int bucket) => owners[ownerOf[bucket - 1]];
+
+    /// <summary>True when the replicaset has the bucket, or every bucket for <see cref="SpreadTable.AllBuckets"/>.</summary>
+    public bool IsAt(string owner, int bucket) => !IsUnplaced
+        && (bucket == SpreadTable.AllBuckets ? owners is [var only] && only == owner : bucket <= BucketCount && OwnerOf(bucket) == owner);
 
     /// <summary>Who has the rows that a statement reads.</summary>
     public IReadOnlyList<string> OwnersOf(in ShardAccess access) =>

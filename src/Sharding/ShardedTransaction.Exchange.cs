@@ -10,7 +10,7 @@ internal sealed partial class ShardedTransaction
     {
         Reach[] read = [.. tables.Select(ReachOf)];
         ShardMap map = read[0].Map;
-        if (!coordinator.AreMembersCurrent || !Array.TrueForAll(read, other => map.IsLike(other.Map)))
+        if (!coordinator.AreMembersCurrent || !Array.TrueForAll(read, other => map.IsLike(other.Map)) || !AreTogether(tables))
         {
             return null;
         }

@@ -23,7 +23,7 @@ internal sealed partial class ShardedTransaction
         try
         {
             var batch = new InsertBatch(home, table.SpaceId, tuples);
-            WriteResult result = batch.Run(locks, RouterOf(table, table.KeyFields, default), cancel);
+            WriteResult result = batch.Run(locks, RouterOf(table, isTuple: true, default), cancel);
             done = batch.Done;
             return result;
         }

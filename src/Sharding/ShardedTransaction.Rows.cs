@@ -44,7 +44,7 @@ internal sealed partial class ShardedTransaction
     public bool AreTogether(IReadOnlyList<SpreadTable> tables)
     {
         Reach first = ReachOf(tables[0]);
-        return tables.Skip(1).Select(ReachOf).All(other => first.Map.IsLike(other.Map) || (first.Owners.Count == 1 && first.Owners.SetEquals(other.Owners)));
+        return IsAtOnePlace(tables) || (!AnyPlaced(tables) && tables.All(table => first.Map.IsLike(ReachOf(table).Map)));
     }
 
     public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
@@ -95,14 +95,14 @@ internal sealed partial class ShardedTransaction
         Lock(table, primaryKey, RowLocking.ForKey, waits: true, out latest).Wait;
 
     public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) => new LockBatch(
-        home, table.SpaceId, keys, RowLocking.ForKey).Run(locks, RouterOf(table, table.KeyInPrimary, RowLocking.ForKey), cancel).Wait;
+        home, table.SpaceId, keys, RowLocking.ForKey).Run(locks, RouterOf(table, isTuple: false, RowLocking.ForKey), cancel).Wait;
 
     public WriteResult LockAllFound(
         SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
     {
         var locking = new RowLocking(mode, AsFound: true);
         var batch = new LockBatch(home, table.SpaceId, [.. keys], locking);
-        WriteResult result = batch.Run(locks, RouterOf(table, table.KeyInPrimary, locking), cancel);
+        WriteResult result = batch.Run(locks, RouterOf(table, isTuple: false, locking), cancel);
         (tuples, locked) = (batch.Tuples, result.Outcome == WriteOutcome.Done ? batch : null);
         return result;
     }
@@ -120,7 +120,7 @@ internal sealed partial class ShardedTransaction
 
     public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple)
     {
-        WriteResult result = OwnerToWrite(table, tuple, table.KeyFields, out string? owner);
+        WriteResult result = OwnerToWrite(table, tuple, isTuple: true, out string? owner);
         if (owner is null)
             return result;
         if (owner == coordinator.Home)
@@ -132,10 +132,10 @@ internal sealed partial class ShardedTransaction
 
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
     {
-        WriteResult result = OwnerToWrite(table, oldPrimaryKey, table.KeyInPrimary, out string? from);
+        WriteResult result = OwnerToWrite(table, oldPrimaryKey, isTuple: false, out string? from);
         if (from is null)
             return result;
-        result = OwnerToWrite(table, newTuple, table.KeyFields, out string? to);
+        result = OwnerToWrite(table, newTuple, isTuple: true, out string? to);
         if (to is null)
             return result;
         if (from == coordinator.Home && to == from)
@@ -149,9 +149,14 @@ internal sealed partial class ShardedTransaction
 
     public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey) => Remove(table, BranchWrite.Delete, primaryKey);
 
+    private static bool AnyPlaced(IReadOnlyList<SpreadTable> tables) => tables.Any(table => table.Replicaset is not null);
+
+    private bool IsAtOnePlace(IReadOnlyList<SpreadTable> tables) =>
+        tables.SelectMany(table => ReachOf(table).Owners).Distinct().Count() == 1;
+
     private WriteResult Remove(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> primaryKey)
     {
-        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
+        WriteResult result = OwnerToWrite(table, primaryKey, isTuple: false, out string? owner);
         if (owner is null)
             return result;
         return owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, write, primaryKey, default);
@@ -161,10 +166,9 @@ internal sealed partial class ShardedTransaction
     /// Who has the row now (T3); null when the answer is the result: to wait for the table's lock, or that the row is no longer where the view has it.
     /// </summary>
     /// <param name="row">A tuple or a primary key.</param>
-    /// <param name="places">Where in it the distribution key is; of a tuple the table's <see cref="SpreadTable.KeyFields"/> themselves.</param>
     /// <param name="locking">How the row is to be locked; the default for a write.</param>
     private WriteResult OwnerToWrite(
-        SpreadTable table, ReadOnlySpan<byte> row, IReadOnlyList<int> places, out string? owner, RowLocking locking = default)
+        SpreadTable table, ReadOnlySpan<byte> row, bool isTuple, out string? owner, RowLocking locking = default)
     {
         owner = null;
         if (!newest.TryGetValue(table.SpaceId, out ShardMap? map))
@@ -174,10 +178,10 @@ internal sealed partial class ShardedTransaction
                 return locked;
             newest.Add(table.SpaceId, map = coordinator.Maps.Newest(home, table));
         }
+        int bucket = BucketHash.Of(row, isTuple ? table.KeyFields : table.KeyInPrimary, table.BucketCount);
         if (map.IsUnplaced)
-            throw Unplaced(table, BucketHash.Of(row, places, table.BucketCount));
-        int bucket = BucketHash.Of(row, places, table.BucketCount);
-        if (ReferenceEquals(places, table.KeyFields))
+            throw Unplaced(table, bucket);
+        if (isTuple)
             coordinator.KeysOf(table.SpaceId)?.Note(bucket, row);
         string now = map.OwnerOf(bucket);
         if ((locking.AsFound || (IsForLife && locking != RowLocking.ForKey)) && ReachOf(table).Map.OwnerOf(bucket) != now)
@@ -192,9 +196,9 @@ internal sealed partial class ShardedTransaction
         SqlStates.ObjectNotInPrerequisiteState, $"Failed to get replicaset from bucket {bucket}: no replicaset of tier '{table.Tier}' is filled yet",
         hint: $"a tier's first replicaset gets the buckets when it has replication_factor instances: start them with --tier {table.Tier}; `picodata status` shows how many there are");
 
-    private RowRouter RouterOf(SpreadTable table, IReadOnlyList<int> keyPlaces, RowLocking locking) => (row, out place) =>
+    private RowRouter RouterOf(SpreadTable table, bool isTuple, RowLocking locking) => (row, out place) =>
     {
-        WriteResult result = OwnerToWrite(table, row, keyPlaces, out string? owner, locking);
+        WriteResult result = OwnerToWrite(table, row, isTuple, out string? owner, locking);
         place = owner is null || owner == coordinator.Home ? null : locks.Admit(PlaceOf(owner, locking.AsFound));
         return result;
     };
@@ -202,7 +206,7 @@ internal sealed partial class ShardedTransaction
     private WriteResult Lock(SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLocking locking, bool waits, out ReadOnlySpan<byte> tuple)
     {
         tuple = default;
-        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner, locking);
+        WriteResult result = OwnerToWrite(table, primaryKey, isTuple: false, out string? owner, locking);
         if (owner is null)
             return result;
         if (owner == coordinator.Home)

@@ -112,7 +112,7 @@ public static class BucketAssignment
     public static ProposalBuilder Note(ClusterModel model, IReadOnlyDictionary<string, IReadOnlyCollection<(long First, long Last, string Owner)>> arrived, Holdings holdings)
     {
         var rows = new ProposalBuilder(model);
-        var owners = new HashSet<string>(holdings.Replicasets, StringComparer.Ordinal);
+        var owners = new HashSet<string>(holdings.Replicasets.Concat(holdings.Placements), StringComparer.Ordinal);
         foreach (TierRow one in model.Tiers.Values)
         {
             ImmutableArray<BucketRow> now = [.. model.Buckets.Where(row => row.Tier == one.Name)];
@@ -135,6 +135,11 @@ public static class BucketAssignment
         foreach (string left in model.OtherHolders.Where(name => !owners.Contains(name)))
         {
             rows.DeleteProperty(ClusterModel.RowsKey(left));
+        }
+
+        foreach (string left in model.Replicasets.Keys.Except(holdings.Placements))
+        {
+            rows.DeleteProperty(ClusterModel.PlacedKey(left));
         }
 
         return rows;
@@ -266,4 +271,8 @@ public static class BucketAssignment
 /// <summary>Where rows of sharded tables may be.</summary>
 /// <param name="Replicasets">Those other than the home that hold rows of any table.</param>
 /// <param name="Tiers">Those that have tables.</param>
-public sealed record Holdings(IReadOnlyCollection<string> Replicasets, IReadOnlyCollection<string> Tiers);
+public sealed record Holdings(IReadOnlyCollection<string> Replicasets, IReadOnlyCollection<string> Tiers)
+{
+    /// <summary>The replicasets that tables are placed at.</summary>
+    public IReadOnlyCollection<string> Placements { get; init; } = [];
+}

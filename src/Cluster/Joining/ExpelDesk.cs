@@ -73,6 +73,7 @@ public static class ExpelRules
         replicaset == model.DataReplicaset ? $"it holds the schema, and all rows that are not sharded over several replicasets; add another instance to '{replicaset}' first"
         : $"it holds rows of sharded tables. If it is lost for good, {LostReplicaset.Advice(replicaset)}.\n"
             + "If it is running, first add another instance to it, or move its rows away: "
+            + (model.HasPlacedTables(replicaset) ? $"it has placed tables, so {PlacementRules.Advice}; " : "")
             + $"UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'"
             + (model.Rebalances ? "" : $"; ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true") + "; `picodata status` shows when they have moved";
 }

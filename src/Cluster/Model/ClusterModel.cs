@@ -32,7 +32,7 @@ public sealed class ClusterModel
     /// <summary>Key of <c>_pico_property</c>: the parameter of ALTER SYSTEM of the same name, 1 or 0, once it was changed.</summary>
     public const string RebalancerKey = "rebalancer_enabled";
 
-    private const string TierOptionsPrefix = "tier:", RowsPrefix = "rows_at:", TablesPrefix = "tables_in:";
+    private const string TierOptionsPrefix = "tier:", RowsPrefix = "rows_at:", TablesPrefix = "tables_in:", PlacedPrefix = "placed_at:";
 
     /// <summary>A view is made once for each image, and goes with it: heartbeats ask many times.</summary>
     private static readonly ConditionalWeakTable<CatalogImage, ClusterModel> Views = [];
@@ -177,6 +177,10 @@ public sealed class ClusterModel
     public bool HoldsRows(string replicaset) =>
         replicaset == DataReplicaset || Property(RowsKey(replicaset)) is not null || holders.Value.Contains(replicaset);
 
+    /// <summary>True while tables may be placed at a replicaset other than the home (<see cref="PlacementRules"/>).</summary>
+    public bool HasPlacedTables(string replicaset) =>
+        Property(PlacedKey(replicaset)) is not null && Property(RowsKey(replicaset)) is not null;
+
     /// <summary>Replicasets besides the home that may hold rows, by name; what a rescue has given up does not count.</summary>
     public IEnumerable<string> OtherHolders => Replicasets.Values.Where(row => row.State != ReplicasetState.Expelled && row.Name != DataReplicaset && HoldsRows(row.Name)).Select(row => row.Name);
 
@@ -200,6 +204,9 @@ public sealed class ClusterModel
 
     /// <summary>Key of <c>_pico_property</c> that is there while a tier other than the home's may have tables.</summary>
     internal static string TablesKey(string tier) => TablesPrefix + tier;
+
+    /// <summary>Key of <c>_pico_property</c> that is there while tables may be placed at a replicaset other than the home.</summary>
+    internal static string PlacedKey(string replicaset) => PlacedPrefix + replicaset;
 
     internal static string TierOptionsKey(string tier) => TierOptionsPrefix + tier;
 }

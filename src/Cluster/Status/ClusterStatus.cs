@@ -195,12 +195,15 @@ public static class ClusterStatus
             text.Append(CultureInfo.InvariantCulture, $" {row.Name}: {here} of {model.Tiers[row.Tier].BucketCount}, weight {row.Weight}")
                 .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} incoming") : "")
                 .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} outgoing") : "")
-                .Append(here + coming > 0 && model.HoldsRows(row.Name) ? "\n" : $"; {WithoutBuckets(model, row.Name)}\n");
+                .Append(here + coming > 0 && model.HoldsRows(row.Name) && !model.HasPlacedTables(row.Name)
+                    ? "\n"
+                    : $"; {WithoutBuckets(model, row.Name)}\n");
         }
     }
 
     private static string WithoutBuckets(ClusterModel model, string replicaset) =>
         replicaset == model.DataReplicaset ? "it is the home, and keeps the schema and all tables that are not sharded over several replicasets"
+        : model.HasPlacedTables(replicaset) ? "it holds placed databases or schemas"
         : model.HoldsRows(replicaset) ? "statements still use it until all its rows are confirmed to have moved"
         : "it holds no rows: its instances may be expelled";
 

@@ -152,6 +152,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     /// <summary>A statement without a key goes where that costs least. Returns null for the home.</summary>
     private DirectOwner? OwnerOf(DirectCall.Bound bound, ClientBlock? block) => bound switch
     {
+        { Statement.Replicaset: { } placed } when block is not null || bound.Statement.MayUseRows => places.PrimaryOf(placed),
         { Bucket: { } bucket } => places.OwnerOf(bound.Statement.Tables[0].Tier, bucket),
         { Statement.Tables.Length: > 0 } => null,
         _ when block is null => bound.Statement.MayUseRows ? places.Nearest : null,

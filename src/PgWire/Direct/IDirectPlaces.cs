@@ -8,7 +8,7 @@ public interface IDirectPlaces
     /// <summary>The cluster has other replicasets than the home, so rows may come to be elsewhere. Asked when a connection begins.</summary>
     bool MaySpread { get; }
 
-    /// <summary>Some buckets are elsewhere now, and no member runs a release before 0.3.0.</summary>
+    /// <summary>Some buckets or placed tables are elsewhere now, and no member runs a release before 0.3.0.</summary>
     bool IsSpread { get; }
 
     /// <summary>A block that is idle for so long is handed over to the home. A small part of a lease's time.</summary>
@@ -27,6 +27,9 @@ public interface IDirectPlaces
 
     /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
     DirectOwner? OwnerOf(string tier, int bucket);
+
+    /// <summary>The primary of a replicaset with placed tables. Null for the home, and when it has no primary or no such tables.</summary>
+    DirectOwner? PrimaryOf(string replicaset);
 
     /// <summary>
     /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>).

@@ -42,9 +42,11 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
         }
     }
 
-    public string? HomePrimary => PrimaryOf(Model.DataReplicaset);
+    public string Home => Model.DataReplicaset!;
 
     private ClusterModel Model => membership.Model;
+
+    public string? PrimaryOf(string? replicaset) => replicaset is null ? null : Model.Reigns.GetValueOrDefault(replicaset)?.Primary;
 
     public string? PrimaryOf(string tier, int bucket) =>
         PrimaryOf(Model.Buckets.FirstOrDefault(row => row.Tier == tier && row.Start <= bucket && bucket <= row.End)?.CurrentReplicaset);
@@ -88,8 +90,6 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
     }
 
     private static MemberEntry? EntryOf(InstanceRow? row) => row is null ? null : new(row.Uuid, row.RaftId, row.Name, row.ReplicasetName, row.Tier);
-
-    private string? PrimaryOf(string? replicaset) => replicaset is null ? null : Model.Reigns.GetValueOrDefault(replicaset)?.Primary;
 
     private string? UuidOf(string? replicaset) =>
         replicaset is null ? null : Model.Replicasets.GetValueOrDefault(replicaset)?.Uuid.ToString();

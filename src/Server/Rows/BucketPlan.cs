@@ -13,8 +13,8 @@ namespace Picodata.Server;
 /// <param name="holdTables">Keeps tables from being made and dropped; null when that takes long.</param>
 internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes, Func<CancellationToken, ValueTask<Holdings>> look, Func<CancellationToken, ValueTask<IDisposable?>> holdTables) : IBucketPlan
 {
-    /// <summary>Tiers that this reign has claimed.</summary>
-    private readonly ConcurrentDictionary<string, bool> claimed = new(StringComparer.Ordinal);
+    /// <summary>The tiers and the replicasets that this reign has claimed.</summary>
+    private readonly ConcurrentDictionary<string, bool> claimed = new(StringComparer.Ordinal), claimedAt = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Rows of the home's tier go where the catalog wants them while an administrator lets them be spread. Those of other tiers are never left at home; where they are within their tier is changed under the same condition.
@@ -32,6 +32,9 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     }
 
     /// <inheritdoc/>
+    public bool HasOtherHolders => ClusterModel.From(catalog.Image).OtherHolders.Any();
+
+    /// <inheritdoc/>
     public Task Changed => changes.Next;
 
     /// <inheritdoc/>
@@ -45,21 +48,33 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     /// <inheritdoc/>
     public async ValueTask ClaimAsync(string tier, CancellationToken cancel)
     {
-        try
+        while (ClusterModel.From(catalog.Image) is var model && !IsClaimed(model, tier))
         {
-            while (ClusterModel.From(catalog.Image) is var model && !IsClaimed(model, tier))
+            if (await TryRecordAsync(BucketAssignment.Claim(model, tier), $"tier '{tier}'", cancel))
             {
-                // refused when the catalog is another one by now: the next claim is made from that
-                if ((await catalog.ProposeAsync(BucketAssignment.Claim(model, tier).Build(chance.NextUuid()), cancel)).IsApplied)
-                {
-                    claimed[tier] = true;
-                }
+                claimed[tier] = true;
             }
         }
-        catch (Exception problem) when (problem is CatalogUnavailableException or PeerException)
+    }
+
+    /// <inheritdoc/>
+    public DbException? WhyNotAt(string replicaset) => PlacementRules.WhyNot(ClusterModel.From(catalog.Image), replicaset);
+
+    /// <inheritdoc/>
+    public bool IsClaimedAt(string replicaset) => IsClaimedAt(ClusterModel.From(catalog.Image), replicaset);
+
+    /// <inheritdoc/>
+    public async ValueTask ClaimAtAsync(string replicaset, CancellationToken cancel)
+    {
+        while (ClusterModel.From(catalog.Image) is var model && !IsClaimedAt(model, replicaset))
         {
-            throw new DbException(
-                SqlStates.ConnectionFailure, $"the catalog cannot currently record that tier '{tier}' has tables: {problem.Message}", hint: "`picodata status` shows which instances are unavailable");
+            ProposalBuilder claim = PlacementRules.WhyNot(model, replicaset) is { } obstacle
+                ? throw obstacle
+                : PlacementRules.Claim(model, replicaset);
+            if (await TryRecordAsync(claim, $"replicaset {replicaset}", cancel))
+            {
+                claimedAt[replicaset] = true;
+            }
         }
     }
 
@@ -84,4 +99,22 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     private static BucketRange[] Ranges(IEnumerable<BucketRow> rows) => [.. rows.Select(row => new BucketRange((int)row.Start, (int)row.End, row.Owner))];
 
     private bool IsClaimed(ClusterModel model, string tier) => tier == model.HomeTier || (claimed.ContainsKey(tier) && model.HasTables(tier));
+
+    private bool IsClaimedAt(ClusterModel model, string replicaset) =>
+        replicaset == model.DataReplicaset || (claimedAt.ContainsKey(replicaset) && model.HasPlacedTables(replicaset));
+
+    /// <summary>False when the catalog has changed since the claim was made.</summary>
+    private async ValueTask<bool> TryRecordAsync(ProposalBuilder claim, string place, CancellationToken cancel)
+    {
+        try
+        {
+            return (await catalog.ProposeAsync(claim.Build(chance.NextUuid()), cancel)).IsApplied;
+        }
+        catch (Exception problem) when (problem is CatalogUnavailableException or PeerException)
+        {
+            throw new DbException(
+                SqlStates.ConnectionFailure, $"the catalog cannot currently record that {place} has tables: {problem.Message}",
+                hint: "`picodata status` shows which instances are unavailable");
+        }
+    }
 }

@@ -30,6 +30,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
+    public bool HasPlacements => engine!.HasPlacements;
+
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);
 
     public long EstimateRows(SpreadTable table) => coordinator.RowsToMove(table.SpaceId);
@@ -54,7 +56,12 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     /// <summary>Where rows may be, as is acknowledged.</summary>
     public async ValueTask<Holdings> LookAsync(CancellationToken cancel)
     {
-        var holdings = new Holdings(Coordinator.OwnersIn(database, coordinator.Home), [.. Tables.Select(table => table.Tier).Distinct(StringComparer.Ordinal)]);
+        IReadOnlyCollection<string> holders = Coordinator.OwnersIn(database, coordinator.Home);
+        IReadOnlyList<SpreadTable> tables = Tables;
+        var holdings = new Holdings(holders, [.. tables.Select(table => table.Tier).Distinct(StringComparer.Ordinal)])
+        {
+            Placements = [.. tables.Select(table => table.Replicaset).OfType<string>().Distinct(StringComparer.Ordinal)],
+        };
         await database.WaitDurableAsync(database.AppliedLsn, cancel);
         return holdings;
     }

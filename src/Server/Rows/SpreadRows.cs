@@ -74,6 +74,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
                 member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.ReplicasetName).Except([home]),
             HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
             Tiers = plan,
+            Placements = plan,
         };
         var coordinator = new Coordinator(database, home, owners, environment);
         var settlement = new Settlement(coordinator, new WaitingParts(here, member).Calls, () => member.Model.OtherHolders);

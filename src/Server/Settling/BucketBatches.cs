@@ -15,7 +15,8 @@ internal static class BucketBatches
     /// <param name="rows">By their buckets. A bucket without rows may be missing.</param>
     public static IEnumerable<BucketBatch> Of(IEnumerable<int> buckets, IReadOnlyDictionary<int, List<byte[]>> rows)
     {
-        for (var left = new Queue<int>(buckets.Order()); left.Count > 0;)
+        // Empty buckets come first, so that a whole table, whose rows are all in one bucket, is one batch.
+        for (var left = new Queue<int>(buckets.Order().OrderBy(rows.ContainsKey)); left.Count > 0;)
         {
             (List<int> batch, List<MsgPackWriter> pages) = ([], [new()]);
             while (pages is [{ Length: < PageBytes }] && left.TryDequeue(out int bucket))

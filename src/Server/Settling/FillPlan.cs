@@ -100,6 +100,12 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
 
         (Dictionary<int, long> Rows, string? Change) found = Count(end, table);
         HashSet<int> own = [.. found.Rows.Keys, .. IsAtPoint ? Settlement.BucketsIn(home, table.SpaceId, name) : []];
+        if (table.KeyFields.Count == 0)
+        {
+            // Rows of two moments could break the keys of a whole table, and it may have been on its way at either.
+            own = Settlement.BucketsIn(end, table.SpaceId, name).Count == table.BucketCount ? [.. table.Buckets] : [];
+        }
+
         int[] others = home.Schema.Space(table.SpaceId) is null ? [] : [.. table.Buckets.Except(own)];
         FillShare first = Share(table, table.Buckets.Except(others), found, isEarlier: false);
         if (others.Length == 0)

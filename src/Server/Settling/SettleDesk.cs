@@ -146,7 +146,14 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
 
         if (Collect(page) is { } pages && reign.Tables.FirstOrDefault(table => table.SpaceId == page.SpaceId) is { } table)
         {
-            string[] heirs = LostReplicaset.Heirs(model, table.Tier);
+            // A placed table goes where it has been placed since, or else to the home.
+            string[] heirs = table.Replicaset is null ? LostReplicaset.Heirs(model, table.Tier) : [];
+            if (table.Replicaset is { } placed && PlacementRules.WhyNot(model, placed) is null)
+            {
+                await reign.Coordinator.ClaimAsync(table, cancel);
+                heirs = [.. Enumerable.Repeat(placed, table.BucketCount)];
+            }
+
             Dictionary<int, string> targets = page.Buckets.ToDictionary(
                 bucket => bucket, bucket => heirs.ElementAtOrDefault(bucket - 1) ?? member.Self.ReplicasetName);
             await reign.Settlement.FillAsync(table, name, targets, pages, cancel);

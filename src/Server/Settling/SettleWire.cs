@@ -86,7 +86,7 @@ internal sealed record FillPage(Guid Batch, int Number, uint SpaceId, ReadOnlyMe
 }
 
 /// <summary>A table that has buckets at the lost replicaset.</summary>
-/// <param name="KeyFields">The fields of its distribution key.</param>
+/// <param name="KeyFields">The fields of its distribution key. Empty for a whole table.</param>
 internal sealed record LostTable(
     uint SpaceId, string Name, int BucketCount, IReadOnlyList<int> KeyFields, IReadOnlyList<int> Buckets, TableShape Shape)
 {

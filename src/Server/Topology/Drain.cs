@@ -13,6 +13,11 @@ internal sealed class Drain(string replicaset) : TopologyChange
         ReplicasetRow row = model.Replicasets.GetValueOrDefault(replicaset) is { IsLive: true } found
             ? found
             : throw Unknown("replicaset", replicaset, model.Replicasets.Values.Where(other => other.IsLive).Select(other => other.Name));
+        if (model.HasPlacedTables(replicaset))
+        {
+            throw new ConfigException($"{replicaset} has placed databases or schemas; {PlacementRules.Advice}");
+        }
+
         if (Buckets(model) > 0 && !model.Rebalances)
         {
             throw new ConfigException(

@@ -76,7 +76,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         PlantedBugs.WritesOtherBucket ||
 #endif
         transaction.WriteCount == first
-        || Reign.Buckets.BucketsOf(transaction, first).All(write => write.Bucket != 0 && Admits(write.SpaceId, write.Bucket, writes: true));
+        || Reign.Buckets.BucketsOf(transaction, first).All(write => Admits(write.SpaceId, write.Bucket, writes: true));
 
     public ValueTask<long?> CommitAsync(Transaction transaction) =>
         !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
@@ -91,7 +91,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 #if PLANTED_BUGS
         isPrepared &= !PlantedBugs.ReadsPastPrepared;
 #endif
-        if (isPrepared || MapOf(spaceId, writes) is not { } map || bucket > map.BucketCount || map.OwnerOf(bucket) != rows.Replicaset)
+        if (isPrepared || MapOf(spaceId, writes)?.IsAt(rows.Replicaset, bucket) != true)
         {
             return false;
         }

@@ -14,8 +14,7 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     /// <summary>A transaction with more writes counts as writing all buckets of its tables.</summary>
     private const int MostWrites = 256;
 
-    /// <summary>Stands for all buckets of a table.</summary>
-    private const int AnyBucket = 0;
+    private const int AnyBucket = SpreadTable.AllBuckets;
 
     private readonly Lock gate = new();
 
@@ -72,7 +71,9 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         while (writes.MoveNext())
         {
             KeptWrite write = KeptWrite.ReadAll(writes.Current.ToArray()).First();
-            if ((Find(named, write.SpaceId) ?? Learnt(write.SpaceId)) is not { } table)
+
+            // A whole table may have a distribution key again before the transaction ends.
+            if ((Find(named, write.SpaceId) ?? Learnt(write.SpaceId)) is not { IsWhole: false } table)
             {
                 yield return (write.SpaceId, AnyBucket);
                 continue;

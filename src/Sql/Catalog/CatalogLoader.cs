@@ -143,6 +143,7 @@ internal sealed class CatalogLoader
             Tier = own.Name,
             IsInDefaultTier = distribution.Tier is null || distribution.Tier == defaultTier.Name,
             BucketCount = own.BucketCount > 0 ? own.BucketCount : 3000,
+            Replicaset = ReplicasetOf(distribution, place),
             IsUnlogged = space.IsTemporary,
             AwaitedBackup = WaitingTables.BackupOf(name, extra),
             IsEmptiedAtCommit = extra.IsEmptiedAtCommit,
@@ -163,6 +164,7 @@ internal sealed class CatalogLoader
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
         bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
+            && known.Replicaset == ReplicasetOf(distribution, place)
             && known.AllIndexes.All(index => index.IsBuilt && index.Computed is null)
             && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
         if (!isSame)
@@ -177,6 +179,9 @@ internal sealed class CatalogLoader
 
         return known;
     }
+
+    private string? ReplicasetOf(Distribution distribution, SchemaDef place) =>
+        distribution.Kind == DistributionKind.ShardedByColumns ? rows.Namespaces.ReplicasetOf(place) : null;
 
     private List<ColumnDef> Columns(SpaceDef space)
     {

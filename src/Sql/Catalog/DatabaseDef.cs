@@ -4,7 +4,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// A database, which is a set of schemas: <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, open, others, settings}]</c> in <c>_schema</c>.
+/// A database, which is a set of schemas. Its row in <c>_schema</c>:
+/// <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, open, others, settings, replicaset}]</c>.
 /// The one that a cluster begins with has a row when it was changed, or another one was ever made.
 /// </summary>
 /// <param name="Oid">pg_database.oid.</param>
@@ -31,18 +32,22 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
     /// <summary>What its sessions begin with (ALTER DATABASE ... SET).</summary>
     public ImmutableSortedDictionary<string, string> Settings { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Where the sharded tables of its schemas are placed. Null when their buckets are spread over their tiers.</summary>
+    public string? Replicaset { get; init; }
+
     internal static string Key(uint oid) => CatalogKey.Database.With(oid);
 
     internal ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(8).Text("name").Text(Name).Text("owner").Number(Owner).Text("comment").TextOrNil(Comment)
+        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(Replicaset is null ? 8 : 9)
+            .Text("name").Text(Name).Text("owner").Number(Owner).Text("comment").TextOrNil(Comment)
             .Text("connections").Bool(AllowsConnections).Text("limit").Number(ConnectionLimit).Text("open").Bool(IsOpen).Text("others").Bool(HasOthers).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)
         {
             row.Text(name).Text(value);
         }
 
-        return row.Row();
+        return (Replicaset is null ? row : row.Text("replicaset").Text(Replicaset)).Row();
     }
 
     internal static DatabaseDef Read(uint oid, ref MsgPackReader row)
@@ -72,6 +77,9 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
                     break;
                 case "others":
                     database = database with { HasOthers = row.ReadBoolean() };
+                    break;
+                case "replicaset":
+                    database = database with { Replicaset = row.ReadString() };
                     break;
                 case "settings":
                     for (int settings = row.ReadMapHead(); settings > 0; settings--)

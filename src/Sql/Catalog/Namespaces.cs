@@ -46,6 +46,10 @@ public sealed class Namespaces
 
     public SchemaDef? FindSchema(uint database, string name) => schemasByName.GetValueOrDefault((database, name)) ?? schemasByName.GetValueOrDefault((0u, name));
 
+    /// <summary>Where the sharded tables of a schema are placed, by itself or by its database. Null when they are not.</summary>
+    public string? ReplicasetOf(SchemaDef schema) =>
+        schema.IsTemporary ? null : schema.Replicaset ?? FindDatabase(schema.Database)?.Replicaset;
+
     /// <summary>A name that is unique in the cluster: <c>t</c> in public of the first database, <c>app.t</c> in its other schemas, else <c>shop.app.t</c>.</summary>
     public string StoredName(SchemaDef schema, string name) => schema switch
     {

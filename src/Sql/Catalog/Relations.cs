@@ -273,6 +273,12 @@ public sealed class TableDef : Relation
     /// <summary>Buckets of the tier that a sharded table is in.</summary>
     public int BucketCount { get; init; } = 3000;
 
+    /// <summary>Where all rows of a placed table belong, whatever its tier (docs/internals/placement.md). Null for others.</summary>
+    public string? Replicaset { get; init; }
+
+    /// <summary>The columns whose values choose the replicaset of a direct statement. A placed table needs none.</summary>
+    internal IReadOnlyList<int> RoutingKey => Replicaset is null ? Distribution.Columns : [];
+
     /// <summary>What finds the place of a row when rows of the table are on several replicasets; null for a table that cannot be spread.</summary>
     public SpreadTable? Spread => spread ??= SpreadTable.Of(this);
 

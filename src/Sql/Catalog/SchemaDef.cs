@@ -3,8 +3,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// A schema: <c>["sql:schema:&lt;oid&gt;", {name, owner, database, comment, open}]</c> in <c>_schema</c>. The <c>public</c> that a cluster begins with has a row only when it was
-/// changed; one without a name says that it was dropped.
+/// A schema: <c>["sql:schema:&lt;oid&gt;", {name, owner, database, comment, open, replicaset}]</c> in <c>_schema</c>.
+/// The <c>public</c> that a cluster begins with has a row only when it was changed; one without a name says that it was dropped.
 /// </summary>
 /// <param name="Oid">pg_namespace.oid. Objects keep it, so it outlasts a new name.</param>
 /// <param name="Owner">Id of the owner in <c>_user</c>.</param>
@@ -22,6 +22,9 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
     /// <summary>Everybody has USAGE, without a row of <c>_pico_privilege</c>.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>Where its sharded tables are placed. Null leaves that to its database.</summary>
+    public string? Replicaset { get; init; }
+
     public bool IsSystem => Database == 0;
 
     /// <summary>It is one session's, and ends with it.</summary>
@@ -29,8 +32,12 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
 
     internal static string Key(uint oid) => CatalogKey.Schema.With(oid);
 
-    internal ReadOnlyMemory<byte> ToRow() => new RowBuilder(2).Text(Key(Oid)).Map(5)
-        .Text("name").Text(Name).Text("owner").Number(Owner).Text("database").Number(Database).Text("comment").TextOrNil(Comment).Text("open").Bool(IsOpen).Row();
+    internal ReadOnlyMemory<byte> ToRow()
+    {
+        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(Replicaset is null ? 5 : 6).Text("name").Text(Name)
+            .Text("owner").Number(Owner).Text("database").Number(Database).Text("comment").TextOrNil(Comment).Text("open").Bool(IsOpen);
+        return (Replicaset is null ? row : row.Text("replicaset").Text(Replicaset)).Row();
+    }
 
     internal static SchemaDef Read(uint oid, ref MsgPackReader row)
     {
@@ -53,6 +60,9 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
                     break;
                 case "open":
                     schema = schema with { IsOpen = row.ReadBoolean() };
+                    break;
+                case "replicaset":
+                    schema = schema with { Replicaset = row.ReadString() };
                     break;
                 default:
                     row.Skip();

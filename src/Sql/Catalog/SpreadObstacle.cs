@@ -67,7 +67,6 @@ public sealed class SpreadObstacle
     /// <summary>Returns the first obstacle of a sharded table, or null if it can be spread.</summary>
     internal static SpreadObstacle? Find(TableDef table)
     {
-        IReadOnlyList<int> key = table.Distribution.Columns;
         if (table.IsUnlogged)
         {
             return new SpreadObstacle(table, Cause.Unlogged);
@@ -77,6 +76,36 @@ public sealed class SpreadObstacle
         {
             return new SpreadObstacle(table, Cause.ForeignFormat);
         }
+
+        if (table.Replicaset is null && OfKeys(table) is { } ofKeys)
+        {
+            return ofKeys;
+        }
+
+        return table.Indexes.FirstOrDefault(index => index.IsDeferrable) is { } deferrable
+            ? new SpreadObstacle(table, Cause.DeferrableKey, deferrable.Name)
+            : null;
+    }
+
+    /// <summary>True when the keys of a sharded table need all its rows at one replicaset. Only a placement moves it.</summary>
+    internal static bool KeepsRowsTogether(TableDef table) => OfKeys(table) is not null;
+
+    /// <summary>
+    /// The obstacles that a user should hear of: those of permanent tables that are placed, or in tiers whose other tables are spread.
+    /// A partition stands for the root of its tree, which stores the rows.
+    /// </summary>
+    /// <param name="isSpread">Is asked once for each tier, by its name.</param>
+    internal static IEnumerable<SpreadObstacle> Among(
+        IEnumerable<Relation> relations, CatalogSnapshot catalog, Predicate<string> isSpread) =>
+        relations.OfType<TableDef>().Select(table => catalog.FindTableBySpace(table.SpaceId)).OfType<TableDef>().Distinct()
+            .Where(table => IsSharded(table) && table.PartitionLink is null && !catalog.SchemaOf(table).IsTemporary)
+            .Select(Find).OfType<SpreadObstacle>()
+            .GroupBy(obstacle => obstacle.table.Replicaset is null ? obstacle.table.Tier : null)
+            .Where(tier => tier.Key is null || isSpread(tier.Key)).SelectMany(tier => tier);
+
+    private static SpreadObstacle? OfKeys(TableDef table)
+    {
+        IReadOnlyList<int> key = table.Distribution.Columns;
 
         // Equal values with several forms, such as the numerics 1 and 1.0, would be in different buckets.
         if (key.Select(ordinal => table.Columns[ordinal]).FirstOrDefault(column => !SpreadTable.CanDistribute(column)) is { } column)
@@ -92,20 +121,6 @@ public sealed class SpreadObstacle
                 table, unique.IsPrimary && table.PrimaryKeyName is null ? Cause.NoPrimaryKey : Cause.UniqueKey, unique.Name);
         }
 
-        return table.Indexes.FirstOrDefault(index => index.IsDeferrable) is { } deferrable
-            ? new SpreadObstacle(table, Cause.DeferrableKey, deferrable.Name)
-            : null;
+        return null;
     }
-
-    /// <summary>
-    /// The obstacles that a user should hear of: those of permanent tables, in tiers whose other tables are spread.
-    /// A partition stands for the root of its tree, which stores the rows.
-    /// </summary>
-    /// <param name="isSpread">Is asked once for each tier, by its name.</param>
-    internal static IEnumerable<SpreadObstacle> Among(
-        IEnumerable<Relation> relations, CatalogSnapshot catalog, Predicate<string> isSpread) =>
-        relations.OfType<TableDef>().Select(table => catalog.FindTableBySpace(table.SpaceId)).OfType<TableDef>().Distinct()
-            .Where(table => IsSharded(table) && table.PartitionLink is null && !catalog.SchemaOf(table).IsTemporary)
-            .Select(Find).OfType<SpreadObstacle>()
-            .GroupBy(obstacle => obstacle.table.Tier).Where(tier => isSpread(tier.Key)).SelectMany(tier => tier);
 }

@@ -9,10 +9,13 @@ namespace Picodata.Sql;
 /// </summary>
 /// <param name="SpaceId">Space.</param>
 /// <param name="BucketCount">Buckets of its tier.</param>
-/// <param name="KeyFields">Fields of the tuple that make the distribution key, in its order.</param>
+/// <param name="KeyFields">Fields of the tuple that make the distribution key, in its order. Empty for a whole table.</param>
 /// <param name="PrimaryFields">Fields of the tuple that make the primary key, in its order.</param>
 public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<int> KeyFields, IReadOnlyList<int> PrimaryFields)
 {
+    /// <summary>Stands for every bucket of a table. Real ones count from 1.</summary>
+    public const int AllBuckets = 0;
+
     /// <summary>Places of the distribution key's values in the primary key.</summary>
     public IReadOnlyList<int> KeyInPrimary { get; } = [.. KeyFields.Select(field => PrimaryFields.ToList().IndexOf(field))];
 
@@ -22,16 +25,37 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// <summary>Tier whose replicasets its rows belong to.</summary>
     public string Tier { get; init; } = "";
 
+    /// <inheritdoc cref="TableDef.Replicaset"/>
+    public string? Replicaset { get; init; }
+
+    /// <summary>True for a placed table whose keys cannot be checked bucket by bucket. Its buckets are always at one replicaset.</summary>
+    public bool IsWhole => KeyFields.Count == 0;
+
     /// <summary>
     /// The definition that this was made of; null when it is not known. As long as the schema has this very one, the table can be spread; who moves rows has to look behind the table's lock, for
     /// whoever held that may have made a key which keeps the rows together.
     /// </summary>
     public SpaceDef? Definition { get; init; }
 
+    /// <summary>True when both tables are placed at one replicaset, or both are spread over one tier.</summary>
+    internal bool HasPlacesOf(SpreadTable other) => Replicaset == other.Replicaset && (Replicaset is not null || Tier == other.Tier);
+
     /// <summary>Null for a table that is not sharded, or has a <see cref="SpreadObstacle"/>.</summary>
-    internal static SpreadTable? Of(TableDef table) => SpreadObstacle.IsSharded(table) && SpreadObstacle.Find(table) is null
-        ? new SpreadTable(table.SpaceId, table.BucketCount, [.. table.Distribution.Columns], [.. table.PrimaryIndex!.Parts.Select(part => part.Ordinal)]) { Tier = table.Tier, Definition = table.Space }
-        : null;
+    internal static SpreadTable? Of(TableDef table)
+    {
+        if (!SpreadObstacle.IsSharded(table) || SpreadObstacle.Find(table) is not null)
+        {
+            return null;
+        }
+
+        int[] key = SpreadObstacle.KeepsRowsTogether(table) ? [] : [.. table.Distribution.Columns];
+        return new SpreadTable(table.SpaceId, table.BucketCount, key, [.. table.PrimaryIndex!.Parts.Select(part => part.Ordinal)])
+        {
+            Tier = table.Tier,
+            Replicaset = table.Replicaset,
+            Definition = table.Space,
+        };
+    }
 
     /// <summary>Equal values of the column are written in one way only.</summary>
     internal static bool CanDistribute(ColumnDef column) =>
@@ -41,15 +65,21 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// <summary>Key of the row of <c>_schema</c> whose lock is held by whoever makes, changes or drops tables.</summary>
     public static string TablesLock => KeyFamily.LastSpaceId.Text;
 
-    /// <summary>True when a map says where rows are; false when the table's tier has no place for any yet.</summary>
+    /// <summary>The replicasets that a map names. There are none while the table's tier has no place for rows yet.</summary>
     /// <param name="map">Its row in <c>_schema</c>: key, number of buckets, replicasets, ranges.</param>
-    internal static bool HasPlaces(ReadOnlySpan<byte> map)
+    internal static IReadOnlyList<string> PlacesIn(ReadOnlySpan<byte> map)
     {
         var reader = new MsgPackReader(map);
         reader.ReadArrayHead();
         reader.Skip();
         reader.Skip();
-        return reader.ReadArrayHead() > 0;
+        var places = new string[reader.ReadArrayHead()];
+        for (int i = 0; i < places.Length; i++)
+        {
+            places[i] = reader.ReadString();
+        }
+
+        return places;
     }
 
     /// <summary>Key of the table's map in <c>_schema</c>: which bucket is whose.</summary>

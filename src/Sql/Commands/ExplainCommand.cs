@@ -116,7 +116,7 @@ internal sealed class ExplainCommand(
         // Nobody expects a query of the catalog alone to run elsewhere.
         if (unspread.Length == 0 && plan.Obstacle is { } home
             && used.Any(relation => relation is TableDef table && (table.Spread is not null || KeyedPlan.IsCopied(table))
-                && shards.SpreadsTier(table.Tier)))
+                && (table.Replicaset is not null || shards.SpreadsTier(table.Tier))))
         {
             notices.Add(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, home.Message, home.Remedy);
         }

@@ -8,7 +8,7 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
     {
         HomeReason.GlobalWrite => $"it writes or locks rows of global table \"{Relation.Name}\"",
         HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
-        HomeReason.OtherRows => $"table \"{Relation.Name}\" is in another tier than its other tables",
+        HomeReason.OtherRows => $"table \"{Relation.Name}\" has another tier or placement than its other tables",
         _ when !HasKeys(Relation) => $"table \"{Relation.Name}\" is partitioned, or its distribution key rounds or pads values",
         _ => $"it reads table \"{Relation.Name}\" without a single value of the distribution key ({Key})",
     };
@@ -24,13 +24,13 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
     /// <param name="accesses">Without views.</param>
     public static HomeObstacle? Among(RelationAccess[] accesses)
     {
-        string? tier = null;
+        SpreadTable? first = null;
         foreach ((Relation relation, bool writes) in accesses.Select(access => (access.Relation, access.Writes || access.Locks)))
         {
             HomeReason? reason = KeyedPlan.IsCopied(relation) ? (writes ? HomeReason.GlobalWrite : null)
                 : relation is not TableDef { Spread: { } spread } ? HomeReason.HomeTable
                 : !HasKeys(relation) ? HomeReason.NoKey
-                : (tier ??= spread.Tier) != spread.Tier ? HomeReason.OtherRows
+                : !spread.HasPlacesOf(first ??= spread) ? HomeReason.OtherRows
                 : null;
             if (reason is { } found)
             {
@@ -43,7 +43,7 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
 
     /// <summary>True when a statement's values tell the bucket. The key's columns must neither round nor pad.</summary>
     private static bool HasKeys(Relation relation) =>
-        relation is TableDef { IsInTree: false, Partition: null, View: null } table
-        && table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])
+        relation is TableDef { View: null } table and ({ Replicaset: not null } or { IsInTree: false, Partition: null })
+        && table.RoutingKey.Select(ordinal => table.Columns[ordinal])
             .All(column => column.TypeModifier < 0 || column.Type == Core.SqlType.Varchar);
 }

@@ -58,6 +58,7 @@ public interface IDirectTicket
     Task? WaitForChanges(uint[] spaces);
 
     /// <summary>True when the statement may read the rows of a bucket. The buckets of its writes are checked at its end.</summary>
+    /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
     bool Admits(SpreadTable table, int bucket);
 
     /// <summary>Null unless prepared transactions keep the statement from this bucket. Else completes when they have ended, or soon; a new ticket may admit it then.</summary>

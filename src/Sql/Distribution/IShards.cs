@@ -33,18 +33,22 @@ public interface IShards
     IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses);
 
     /// <summary>
-    /// Gives a new, empty table of another tier than the home's its places, within the transaction that makes it and holds <see cref="SpreadTable.TablesLock"/>. False when nothing was done, for the tier must be claimed
-    /// first: by <see cref="ClaimAsync"/>, outside of the statement.
+    /// Gives a new, empty table its places, if it is placed or of another tier than the home's. The transaction that makes it holds
+    /// <see cref="SpreadTable.TablesLock"/>. False when nothing was done: <see cref="ClaimAsync"/> comes first, outside of the statement.
     /// </summary>
     bool TryPlace(Transaction home, SpreadTable table);
 
-    /// <summary>Has the cluster take down that a tier has tables, before the first one is made there. 08006 when nobody can decide that.</summary>
-    ValueTask ClaimAsync(string tier, CancellationToken cancel);
+    /// <summary>Has the cluster record that the places of a table hold rows, before they get any. 08006 when it cannot.</summary>
+    ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel);
+
+    /// <summary>Throws unless tables can be placed at the replicaset.</summary>
+    void CheckPlace(string replicaset);
 
     /// <summary>
     /// True when a statement of READ COMMITTED may read and write the rows of a bucket as those of a table that is not spread. Fixes the statement's view.
     /// To be called behind its table lock.
     /// </summary>
+    /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
     bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes);
 
     /// <summary>
@@ -122,6 +126,7 @@ public interface IShardedTransaction : IDisposable
 
     /// <summary>
     /// True when rows of these tables with the same distribution key are at the same place in the running statement's moment, all that it may read of them: then every place can join its own.
+    /// Placed tables are joined by any columns, so they must all be at one place.
     /// </summary>
     bool AreTogether(IReadOnlyList<SpreadTable> tables);
 

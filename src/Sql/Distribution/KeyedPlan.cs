@@ -6,7 +6,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// The rows that a plan needs, when a replicaset other than the home can have them all (docs/internals/direct.md). The plan reads spread
-/// tables by known values of their distribution keys, and does not write global tables. Immutable.
+/// tables that are placed, or by known values of their distribution keys. It does not write global tables. Immutable.
 /// </summary>
 internal sealed class KeyedPlan
 {
@@ -19,7 +19,7 @@ internal sealed class KeyedPlan
 
     public required KeyedUse[] Uses { get; init; }
 
-    /// <summary>The spread tables. All are in one tier.</summary>
+    /// <summary>The spread tables. All are in one tier, or placed at one replicaset.</summary>
     public required SpreadTable[] Tables { get; init; }
 
     /// <summary>Those in which it writes or locks rows.</summary>
@@ -58,6 +58,7 @@ internal sealed class KeyedPlan
         (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
         var found = new KeyedUses(drawn);
         bool isKeyed = found.Add(root);
+        found.Uses.AddRange(tables.Where(table => table.Replicaset is not null).Select(table => new KeyedUse(table, [], IsNewRow: false)));
         Relation? unkeyed = found.Unkeyed ?? Array.Find(accesses, access =>
             access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
         if (!isKeyed || unkeyed is not null)
@@ -90,7 +91,7 @@ internal sealed class KeyedPlan
         IsSystem: false, Distribution.Kind: DistributionKind.Global, Space: { IsLocal: false, IsTemporary: false },
     };
 
-    /// <summary>The bucket of a run with these parameters; null when it has none or several.</summary>
+    /// <summary>The bucket of a run; null when it has none or several. Placed tables give <see cref="SpreadTable.AllBuckets"/>.</summary>
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
     public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
@@ -106,6 +107,11 @@ internal sealed class KeyedPlan
     /// <summary>Null when a value of the key is NULL or invalid, or may not be stored as it is given.</summary>
     public static int? BucketOf(KeyedUse use, Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
+        if (use.Table.Replicaset is not null)
+        {
+            return SpreadTable.AllBuckets;
+        }
+
         var values = new Datum[use.Key.Length];
         try
         {
@@ -134,7 +140,7 @@ internal sealed class KeyedPlan
     private static bool IsWrite(RelationAccess access) => access.Writes || access.Locks;
 
     private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
-        ? insert.Table.Distribution.Columns.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)
+        ? insert.Table.RoutingKey.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)
         : null;
 
     /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
@@ -153,7 +159,7 @@ internal sealed class KeyedPlan
 
     private static bool KeepsKey(WriteNode write, KeyedUses found)
     {
-        bool Keeps(IReadOnlyList<BoundAssignment> assignments) => write.Table.Distribution.Columns.All(ordinal =>
+        bool Keeps(IReadOnlyList<BoundAssignment> assignments) => write.Table.RoutingKey.All(ordinal =>
             write.Table.Columns[ordinal].GeneratedText is null && assignments.All(assignment => assignment.Ordinal != ordinal));
 
         return write switch
@@ -166,10 +172,10 @@ internal sealed class KeyedPlan
         };
     }
 
-    /// <summary>True when the parent is global, or the key says that its distribution key is the child's.</summary>
+    /// <summary>True when the parent is global, is placed with the child, or has the child's distribution key by this key.</summary>
     private static bool IsNear(TableDef child, ForeignKey key, CatalogSnapshot catalog) =>
         catalog.FindTableBySpace(key.ParentSpace) is { } parent
-        && (IsCopied(parent) || (parent.Spread?.Tier == child.Spread!.Tier && parent.Distribution.Columns
+        && (IsCopied(parent) || (parent.Spread?.HasPlacesOf(child.Spread!) == true && parent.RoutingKey
             .Select(ordinal => key.ParentColumns.ToList().IndexOf(ordinal) is >= 0 and var place ? key.Columns[place] : -1)
-            .SequenceEqual(child.Distribution.Columns)));
+            .SequenceEqual(child.RoutingKey)));
 }

@@ -5,7 +5,7 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql;
 
 /// <summary>One place where a plan reads or writes a spread table.</summary>
-/// <param name="Key">One value for each column of the distribution key.</param>
+/// <param name="Key">One value for each column of <see cref="TableDef.RoutingKey"/>.</param>
 /// <param name="IsNewRow">The key of an inserted row. It is only a guess, because a trigger may change it.</param>
 internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key, bool IsNewRow);
 
@@ -118,8 +118,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     private bool TryAdd(TableDef table, Func<int, BoundExpression?> valueOf, bool isNewRow)
     {
-        BoundExpression[] key = [.. table.Distribution.Columns.Select(valueOf).OfType<BoundExpression>()];
-        if (key.Length < table.Distribution.Columns.Count)
+        BoundExpression[] key = [.. table.RoutingKey.Select(valueOf).OfType<BoundExpression>()];
+        if (key.Length < table.RoutingKey.Count)
         {
             return false;
         }
@@ -181,5 +181,6 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     }
 
     /// <summary>Other columns may be equal to a value without being the same.</summary>
-    private BoundExpression? KeyColumnOf(PlanNode node, TableDef table, int ordinal) => table.Distribution.Columns.Contains(ordinal) ? ColumnOf(node, ordinal) : null;
+    private BoundExpression? KeyColumnOf(PlanNode node, TableDef table, int ordinal) =>
+        table.RoutingKey.Contains(ordinal) ? ColumnOf(node, ordinal) : null;
 }

@@ -170,6 +170,11 @@ internal sealed class SpreadAccesses
     /// <summary>What a scan says of the distribution key, by its index range or its filter; null when it does not fix all of it by values that are known before the run.</summary>
     public static IReadOnlyList<BoundExpression>[]? Key(TableScanNode scan)
     {
+        if (scan.Table.Spread is { IsWhole: true })
+        {
+            return null;
+        }
+
         var terms = new List<BoundExpression>();
         Conditions.Split(scan.Filter, terms);
         var key = new IReadOnlyList<BoundExpression>[scan.Table.Distribution.Columns.Count];

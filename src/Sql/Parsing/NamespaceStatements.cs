@@ -8,14 +8,18 @@ public sealed record CreateSchemaStatement(string? Name, bool IfNotExists, strin
     public IReadOnlyList<Statement> Elements { get; init; } = [];
 }
 
-/// <param name="Action">A <see cref="RenameAction"/> or an <see cref="OwnerAction"/>.</param>
+/// <param name="Action">A <see cref="RenameAction"/>, <see cref="OwnerAction"/> or <see cref="PlacementAction"/>.</param>
 public sealed record AlterSchemaStatement(string Name, AlterAction Action) : Statement;
 
 /// <param name="Options">By names in lower case (<c>connection_limit</c>); DEFAULT is left out.</param>
 public sealed record CreateDatabaseStatement(string Name, IReadOnlyDictionary<string, string> Options) : Statement;
 
-/// <param name="Action">A <see cref="RenameAction"/>, <see cref="OwnerAction"/>, <see cref="DatabaseOptionsAction"/> or <see cref="DatabaseSettingAction"/>.</param>
+/// <param name="Action">As for a schema, or a <see cref="DatabaseOptionsAction"/> or <see cref="DatabaseSettingAction"/>.</param>
 public sealed record AlterDatabaseStatement(string Name, AlterAction Action) : Statement;
+
+/// <summary>SET REPLICASET.</summary>
+/// <param name="Replicaset">Null for RESET REPLICASET.</param>
+public sealed record PlacementAction(string? Replicaset) : AlterAction;
 
 public sealed record DatabaseOptionsAction(IReadOnlyDictionary<string, string> Options) : AlterAction;
 

@@ -24,7 +24,8 @@ public sealed partial class SqlParser
         return new CreateSchemaStatement(name, ifNotExists, owner) { Position = position, Elements = elements };
     }
 
-    private AlterSchemaStatement ParseAlterSchema(int position) => new(Name(), ParseNameOrOwner() ?? throw SyntaxError()) { Position = position };
+    private AlterSchemaStatement ParseAlterSchema(int position) =>
+        new(Name(), ParseNameOrOwner() ?? ParsePlacement() ?? throw SyntaxError()) { Position = position };
 
     private AlterAction? ParseNameOrOwner()
     {
@@ -37,7 +38,32 @@ public sealed partial class SqlParser
     private CreateDatabaseStatement ParseCreateDatabase(int position) => new(Name(), ParseDatabaseOptions()) { Position = position };
 
     private AlterDatabaseStatement ParseAlterDatabase(int position) =>
-        new(Name(), ParseNameOrOwner() ?? ParseDatabaseSetting() ?? new DatabaseOptionsAction(ParseDatabaseOptions())) { Position = position };
+        new(Name(), ParseNameOrOwner() ?? ParsePlacement() ?? ParseDatabaseSetting() ?? new DatabaseOptionsAction(ParseDatabaseOptions()))
+        {
+            Position = position,
+        };
+
+    private PlacementAction? ParsePlacement()
+    {
+        // A custom setting may be called replicaset.something.
+        if (Word is not (Keyword.Set or Keyword.Reset) || Peek(2).Kind == TokenKind.Dot)
+        {
+            return null;
+        }
+
+        if (AcceptWords("reset", "replicaset"))
+        {
+            return new PlacementAction(null);
+        }
+
+        if (!AcceptWords("set", "replicaset"))
+        {
+            return null;
+        }
+
+        _ = Accept(Keyword.To) || Accept(TokenKind.Equal);
+        return new PlacementAction(Accept(Keyword.Default) ? null : OptionValue());
+    }
 
     private AlterAction? ParseDatabaseSetting()
     {

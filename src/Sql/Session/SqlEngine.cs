@@ -73,6 +73,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
+    /// <summary>True when a database or schema is placed at a replicaset.</summary>
+    public bool HasPlacements => State.Catalog.Namespaces is var all && all.Schemas.Any(schema => all.ReplicasetOf(schema) is not null);
+
     /// <summary>Why tables stay on the home although their tier is spread, by the newest committed catalog.</summary>
     public IReadOnlyList<SpreadObstacle> SpreadObstacles =>
         (Options.Shards, State.Catalog) is ({ } shards, var catalog)

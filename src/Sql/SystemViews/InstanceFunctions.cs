@@ -20,8 +20,11 @@ public interface IClusterFacts
     /// <summary>Of this instance; null while it has no rows.</summary>
     LogFigures? Log { get; }
 
-    /// <summary>The name of the home's primary; null before it has one.</summary>
-    string? HomePrimary { get; }
+    /// <summary>The name of the home replicaset.</summary>
+    string Home { get; }
+
+    /// <summary>The name of a replicaset's primary; null while it has none.</summary>
+    string? PrimaryOf(string replicaset);
 
     /// <summary>The name of the primary whose replicaset holds a bucket; null while no replicaset does.</summary>
     string? PrimaryOf(string tier, int bucket);

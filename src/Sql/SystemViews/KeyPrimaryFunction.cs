@@ -23,9 +23,10 @@ internal static class KeyPrimaryFunction
     private static string? PrimaryOf(ReadOnlySpan<Datum> arguments, IReadOnlyList<SqlType> types, EvaluationContext context)
     {
         TableDef table = TableOf(arguments.Oid(0), context.System());
-        if (table.Spread is null)
+        IClusterFacts cluster = context.Feature<IClusterFacts>();
+        if (table.Spread is not { Replicaset: null })
         {
-            return context.Feature<IClusterFacts>().HomePrimary;
+            return cluster.PrimaryOf(table.Spread?.Replicaset ?? cluster.Home);
         }
 
         ColumnDef[] columns = [.. table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])];
@@ -43,7 +44,7 @@ internal static class KeyPrimaryFunction
             key[i] = AsStored(arguments[i + 1], types[i + 1], columns[i], context);
         }
 
-        return context.Feature<IClusterFacts>().PrimaryOf(table.Tier, BucketFunction.Of(table, key));
+        return cluster.PrimaryOf(table.Tier, BucketFunction.Of(table, key));
     }
 
     private static TableDef TableOf(uint oid, ISystemAccess session)

@@ -51,6 +51,7 @@ public static class SystemCatalog
         RecoveryRows.AddTo(rows);
         MonitoringRows.AddTo(rows);
         InDoubtRows.AddTo(rows);
+        PlacementRows.AddTo(rows);
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         PrivilegeViewRows.AddTo(rows);
@@ -63,6 +64,7 @@ public static class SystemCatalog
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);
         Add("pg_catalog", MonitoringRows.Shape, "", rows, relations);
         Add("pg_catalog", InDoubtRows.Shape, "", rows, relations);
+        Add("pg_catalog", PlacementRows.Shape, "", rows, relations);
         Add("information_schema", InformationSchemaShapes.Text, "information_schema.", rows, relations);
         return relations;
     }

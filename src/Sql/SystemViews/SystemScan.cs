@@ -11,6 +11,8 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public CatalogSnapshot Catalog => context.Catalog;
 
+    public Storage.Transaction Transaction => context.Transaction;
+
     public ISystemAccess Session { get; } = context.Session as ISystemAccess ?? new NoSession(context);
 
     public Visibility Visible => field ??= new Visibility(Session);

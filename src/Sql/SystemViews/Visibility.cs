@@ -20,6 +20,9 @@ internal sealed class Visibility(ISystemAccess session)
     public bool Shows(Relation relation, int number) => relation is VirtualTableDef || Owns(relation)
         || Has(AccessObject.Of(relation), entry => entry.Column == 0 || entry.Column == number);
 
+    /// <summary>The user may connect to the database, and so read its catalog.</summary>
+    public bool Shows(DatabaseDef database) => user == UserCatalog.Admin || AccessGate.MayConnect(users!, user, database);
+
     public bool Shows(StoredFunction function) => Shows(function.AsObject);
 
     public bool Shows(AccessObject routine) => user == UserCatalog.Admin || AccessGate.May(users!, user, AccessCommand.Call, routine);

@@ -56,6 +56,9 @@ public sealed class TierTests : IDisposable
 
         // made and filled at once, emptied, and changed: what came to the home goes on to the tier
         await home.ScalarAsync("BEGIN; CREATE TABLE made (id INT PRIMARY KEY) DISTRIBUTED BY (id) IN TIER hot; INSERT INTO made SELECT g FROM generate_series(1, 500) AS x(g); COMMIT");
+        await home.ScalarAsync("CREATE INDEX ON made (abs(id))");
+        await home.ScalarAsync("CREATE TABLE alike (LIKE made INCLUDING INDEXES) DISTRIBUTED BY (id) IN TIER hot");
+        await home.ScalarAsync("DROP TABLE alike");
         await home.ScalarAsync("CREATE TABLE here (id INT PRIMARY KEY); INSERT INTO here SELECT g FROM generate_series(1, 10) AS x(g)");
         await home.ScalarAsync("ALTER TABLE t ADD COLUMN z INT NOT NULL DEFAULT 2");
         await RefusedAsync(home, "CREATE UNIQUE INDEX ON t (v)", "its replicasets could not check all keys");

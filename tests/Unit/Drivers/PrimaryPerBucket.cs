@@ -11,7 +11,9 @@ internal sealed class PrimaryPerBucket : IClusterFacts
 
     public LogFigures? Log => null;
 
-    public string? HomePrimary => "home";
+    public string Home => "home";
+
+    public string? PrimaryOf(string replicaset) => replicaset;
 
     public string? PrimaryOf(string tier, int bucket) => $"{tier} {bucket}";
 

@@ -86,6 +86,42 @@ public sealed class BucketMoverTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_placed_table_goes_to_its_replicaset_whatever_becomes_of_its_tier(bool rebalances)
+    {
+        var world = new World(1, 30);
+        world.Places = rebalances ? world.Places : [];
+        world.Place(1001, "c");
+        var mover = new BucketMover(world, world, world.Time, NullLogger.Instance);
+        for (int steps = 0; rebalances ? !world.IsDone : !world.IsThere(world.Tables[1]); steps++)
+        {
+            Assert.True(steps < 1000, "not done");
+            world.Time.Advance(await mover.StepAsync(CancellationToken.None));
+        }
+
+        Assert.Equal([(Buckets, "c")], world.RangesOf(world.Tables[1]));
+        Assert.Equal(["c"], world.ClaimedAt);
+    }
+
+    [Fact]
+    public async Task A_placement_that_cannot_be_met_is_one_obstacle_until_it_is_changed()
+    {
+        var world = new World(1, 0) { Places = [] };
+        world.Place(1000, "gone");
+        world.Place(1001, "gone");
+        var mover = new BucketMover(world, world, world.Time, NullLogger.Instance);
+        await mover.StepAsync(CancellationToken.None);
+        Assert.Equal(0, world.Moves);
+        Assert.StartsWith("tables that are placed at gone stay where they are: there is no gone", Assert.Single(mover.Obstacles));
+
+        world.Place(1000, null);
+        world.Place(1001, null);
+        await mover.StepAsync(CancellationToken.None);
+        Assert.Empty(mover.Obstacles);
+    }
+
     [Fact]
     public async Task A_table_that_is_written_to_for_long_holds_no_other_up()
     {
@@ -129,7 +165,28 @@ public sealed class BucketMoverTests
 
         public Clock Time { get; } = new();
 
-        public IReadOnlyList<SpreadTable> Tables { get; }
+        public IReadOnlyList<SpreadTable> Tables { get; private set; }
+
+        public bool HasPlacements => Tables.Any(table => table.Replicaset is not null);
+
+        public bool HasOtherHolders => false;
+
+        /// <summary>The replicasets that were claimed for placed tables.</summary>
+        public HashSet<string> ClaimedAt { get; } = [];
+
+        public void Place(uint space, string? replicaset) =>
+            Tables = [.. Tables.Select(table => table.SpaceId == space ? table with { Replicaset = replicaset } : table)];
+
+        public DbException? WhyNotAt(string replicaset) =>
+            Owners.Contains(replicaset) ? null : new DbException(SqlStates.UndefinedObject, $"there is no {replicaset}");
+
+        public bool IsClaimedAt(string replicaset) => ClaimedAt.Contains(replicaset);
+
+        public ValueTask ClaimAtAsync(string replicaset, CancellationToken cancel)
+        {
+            ClaimedAt.Add(replicaset);
+            return default;
+        }
 
         public IReadOnlyList<BucketRange> Places { get; set; }
 
@@ -156,7 +213,7 @@ public sealed class BucketMoverTests
 
         public void ChangeMind() => (Places, Noted) = (Plan(), []);
 
-        public bool IsThere(SpreadTable table) => Places.All(range => places[table.SpaceId][(range.First - 1)..range.Last].All(owner => owner == range.Owner));
+        public bool IsThere(SpreadTable table) => PlacesOf(table).All(range => places[table.SpaceId][(range.First - 1)..range.Last].All(owner => owner == range.Owner));
 
         public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table)
         {
@@ -170,9 +227,9 @@ public sealed class BucketMoverTests
         {
             Assert.Subset(next.ToHashSet(), buckets.ToHashSet());
             Assert.NotEmpty(buckets);
-            Assert.True(IsClaimed);
+            Assert.True(table.Replicaset is null ? IsClaimed : IsClaimedAt(to));
             Assert.Single(buckets.Select(bucket => places[table.SpaceId][bucket - 1]).Distinct());
-            Assert.All(buckets, bucket => Assert.True(places[table.SpaceId][bucket - 1] != to && Places.Single(range => range.First <= bucket && bucket <= range.Last).Owner == to));
+            Assert.All(buckets, bucket => Assert.True(places[table.SpaceId][bucket - 1] != to && PlacesOf(table).Single(range => range.First <= bucket && bucket <= range.Last).Owner == to));
             if (table.SpaceId == Busy || chance.Next(100) < failures)
             {
                 Refusals++;
@@ -206,11 +263,15 @@ public sealed class BucketMoverTests
 
         public ValueTask NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> tiers, CancellationToken cancel)
         {
-            IReadOnlyList<BucketRange> arrived = tiers[""];
-            Assert.All(arrived, range => Assert.All(Tables, table => Assert.All(places[table.SpaceId][(range.First - 1)..range.Last], owner => Assert.Equal(range.Owner, owner))));
+            IReadOnlyList<BucketRange> arrived = tiers.GetValueOrDefault("") ?? [];
+            SpreadTable[] spread = [.. Tables.Where(table => table.Replicaset is null)];
+            Assert.All(arrived, range => Assert.All(spread, table => Assert.All(places[table.SpaceId][(range.First - 1)..range.Last], owner => Assert.Equal(range.Owner, owner))));
             Noted = arrived;
             return default;
         }
+
+        private IReadOnlyList<BucketRange> PlacesOf(SpreadTable table) =>
+            table.Replicaset is { } placed ? [new(1, Buckets, placed)] : Places;
 
         private List<BucketRange> Plan()
         {

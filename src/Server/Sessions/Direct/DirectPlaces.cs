@@ -8,7 +8,7 @@ using Picodata.Sql;
 
 namespace Picodata.Server;
 
-/// <summary>Where direct statements go, by <c>_pico_bucket</c>. That may be out of date, so each owner checks. Thread-safe.</summary>
+/// <summary>Where direct statements go, by the catalog. That may be out of date, so each owner checks. Thread-safe.</summary>
 internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlInRole sql) : IDirectPlaces
 {
     /// <summary>A statement waits no longer for a stream, and one that could not be opened is not tried again sooner.</summary>
@@ -19,7 +19,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public bool MaySpread => Now?.MaySpread == true;
 
-    public bool IsSpread => Now?.Buckets.Count > 0;
+    public bool IsSpread => Now is { Buckets.Count: > 0 } or { Placed.Count: > 0 };
 
     public DirectOwner? Nearest => Now!.Nearest;
 
@@ -36,6 +36,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
 
+    public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
+
     public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request, bool writes) =>
         lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
             ? line.SendAsync(request, writes)
@@ -50,7 +52,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
         foreach (BucketRow row in model.Buckets.Where(row => isUpgraded && row.TargetReplicaset is null))
         {
-            if (PrimaryOf(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
+            if (Find(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
             {
                 DirectOwner?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new DirectOwner?[tier.BucketCount]);
                 all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(owner);
@@ -58,9 +60,11 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
 
         bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
-        return new Owners(image, maySpread, buckets, member.SelfIfKnown is { } self ? PrimaryOf(self.ReplicasetName) : null);
+        var placed = model.Replicasets.Keys.Where(model.HasPlacedTables).Select(Find).OfType<DirectOwner>()
+            .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
+        return new Owners(image, maySpread, buckets, placed, member.SelfIfKnown is { } self ? Find(self.ReplicasetName) : null);
 
-        DirectOwner? PrimaryOf(string replicaset) =>
+        DirectOwner? Find(string replicaset) =>
             replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
             && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary)
             && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address
@@ -107,9 +111,13 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     }
 
     /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
-    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, DirectOwner? Nearest)
+    /// <param name="Placed">For each replicaset with placed tables, what <see cref="PrimaryOf"/> gives.</param>
+    private sealed record Owners(
+        CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, Dictionary<string, DirectOwner> Placed,
+        DirectOwner? Nearest)
     {
         public bool Include(string address) =>
-            Nearest?.Address == address || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));
+            Nearest?.Address == address || Placed.Values.Any(known => known.Address == address)
+            || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));
     }
 }

@@ -85,6 +85,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature SchemaChangesAtOwners { get; } = new("checking and filling rows at their owners", Releases.V030);
 
+    public static ClusterFeature Placement { get; } = new("placing a database or schema at a replicaset", Releases.V030);
+
     public static ClusterFeature Scrubbing { get; } = new("a comparison of replicas", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

@@ -51,6 +51,7 @@ internal static class ReachedTables
             Tier = stored.Tier,
             IsInDefaultTier = stored.IsInDefaultTier,
             BucketCount = stored.BucketCount,
+            Replicaset = stored.Replicaset,
             IsUnlogged = stored.IsUnlogged,
             AwaitedBackup = stored.AwaitedBackup,
         };

@@ -133,7 +133,7 @@ internal sealed partial class AlterTable
         int[] ordinals = [.. parts.Select(part => part.Ordinal)];
         bool follows = IsDistributedByKey && !old.Columns.All(ordinals.Contains);
         context.CheckKey(table, parts, distributes: follows);
-        if (follows && table.Spread is not null && table.Tier != context.HomeTier
+        if (follows && context.MustLeaveHome(table)
             && table.Indexes.Any(other => other is { IsUnique: true, IsPrimary: false } && ordinals.Except(other.Parts.Select(part => part.Ordinal)).Any()))
         {
             throw DdlContext.CannotBeIn(table, ordinals);

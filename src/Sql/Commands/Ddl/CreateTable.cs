@@ -60,13 +60,15 @@ internal sealed class CreateTable
 
         // the new table may hide one of its name further down the path
         LikeClause[] likes = [.. statement.Likes.Select(like => context.Find(like.Source) is { } source ? like with { Source = new ObjectName([source.Schema, source.Name]) } : like)];
-        new CreateTable(context, statement.PartitionOf is null ? TableLike.Expand(context, statement) : statement, name).Run(id);
+        var creation = new CreateTable(context, statement.PartitionOf is null ? TableLike.Expand(context, statement) : statement, name);
+        creation.Run(id);
         foreach (LikeClause like in likes)
         {
             TableLike.Finish(context, name, like);
         }
 
         PartitionDdl.Created(context, id, statement);
+        creation.Place(id);
         context.Audit(CatalogKind.Table, "create", "created", name);
         return true;
     }
@@ -375,22 +377,34 @@ internal sealed class CreateTable
         Validate();
         if (tier is not null && tier.Name != context.HomeTier)
         {
-            Place(distribution, isUnlogged);
+            CheckTier(distribution, isUnlogged);
         }
     }
 
-    /// <summary>Its rows are not at home: from the beginning they go to the replicasets of its tier.</summary>
-    private void Place(Distribution distribution, bool isUnlogged)
+    /// <summary>
+    /// Sends the rows of a table that is placed, or in another tier, there from the beginning.
+    /// This comes last, because the other steps expect the table at the home.
+    /// </summary>
+    private void Place(uint id)
+    {
+        if (tier is null || (tier.Name == context.HomeTier && context.Catalog.Namespaces.ReplicasetOf(context.Schema) is null))
+        {
+            return;
+        }
+
+        context.Reload();
+        if (context.Catalog.FindTableBySpace(id)!.Spread is { } spread && context.Shards?.TryPlace(context.Transaction, spread) == false)
+        {
+            throw new UnclaimedPlaceException(spread);
+        }
+    }
+
+    private void CheckTier(Distribution distribution, bool isUnlogged)
     {
         context.Reload();
         var table = (TableDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
-        if (table.Spread is { } spread)
+        if (table.Spread is not null)
         {
-            if (!context.Shards!.TryPlace(context.Transaction, spread))
-            {
-                throw new TierUnclaimedException(table.Tier);
-            }
-
             return;
         }
 

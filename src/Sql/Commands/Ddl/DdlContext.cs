@@ -94,12 +94,15 @@ internal sealed partial class DdlContext
         }
     }
 
+    /// <summary>True for a table whose buckets are spread over another tier than the home's.</summary>
+    public bool MustLeaveHome(TableDef table) => table is { Spread: not null, Replicaset: null } && table.Tier != HomeTier;
+
     /// <summary>Refuses a new unique key of a table that has to be in another tier than the home's, unless the replicasets there can check it on their own: 0A000.</summary>
     /// <param name="distributes">Rows are going to be distributed by it.</param>
     public void CheckKey(TableDef table, IReadOnlyList<IndexPart> parts, bool distributes = false)
     {
         bool fits = distributes ? parts.All(part => SpreadTable.CanDistribute(table.Columns[part.Ordinal])) : table.Distribution.Columns.All(column => parts.Any(part => part.Ordinal == column));
-        if (table.Spread is not null && table.Tier != HomeTier && !fits)
+        if (MustLeaveHome(table) && !fits)
         {
             throw CannotBeIn(table, distributes ? [.. parts.Select(part => part.Ordinal)] : table.Distribution.Columns);
         }

@@ -44,7 +44,7 @@ internal sealed class DdlRunner(
             int told = notices.Count;
             (int start, int startElsewhere) = (current.Savepoint(), transaction.Elsewhere?.Savepoint() ?? 0);
             RowsElsewhereException? elsewhere = null;
-            string? unclaimed = null;
+            SpreadTable? unclaimed = null;
             Task wait;
             try
             {
@@ -59,9 +59,9 @@ internal sealed class DdlRunner(
                 elsewhere = found;
                 wait = Task.CompletedTask;
             }
-            catch (TierUnclaimedException first)
+            catch (UnclaimedPlaceException first)
             {
-                unclaimed = first.Tier;
+                unclaimed = first.Table;
                 wait = Task.CompletedTask;
             }
 

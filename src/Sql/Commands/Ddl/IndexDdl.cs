@@ -133,7 +133,7 @@ internal static class IndexDdl
     {
         context.CheckFree(name);
         context.Writer.LockTable(table.SpaceId, TableLockMode.ShareWrite);
-        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
+        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: !context.MustLeaveHome(table));
         SpreadRows? spread = null;
         if (isUnique)
         {

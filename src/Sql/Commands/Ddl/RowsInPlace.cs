@@ -77,13 +77,26 @@ internal static class RowsInPlace
     /// <summary>Before a new unique index. Returns the rows that the index must be tried on, or null when all are at the home.</summary>
     public static SpreadRows? OpenForKey(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, bool isDeferrable)
     {
-        if (CanStay(context, table) && !isDeferrable && table.Distribution.Columns.All(key => parts.Any(part => part.Ordinal == key)))
+        if (CanStay(context, table) && !isDeferrable
+            && (table.Distribution.Columns.All(key => parts.Any(part => part.Ordinal == key)) || StaysTogether(context, table)))
         {
             return Open(context, table);
         }
 
         context.NeedRows(table);
         return null;
+    }
+
+    /// <summary>True for a placed table that is at one replicaset. The catalog's lock keeps it placed until the commit.</summary>
+    private static bool StaysTogether(DdlContext context, TableDef table)
+    {
+        if (table.Replicaset is null)
+        {
+            return false;
+        }
+
+        context.LockCatalog();
+        return context.Shards!.PlacesOf(context.Transaction, [new ShardAccess(table.Spread!, default, NeedsView: true)]).Count == 1;
     }
 
     private static bool CanStay(DdlContext context, TableDef table) =>

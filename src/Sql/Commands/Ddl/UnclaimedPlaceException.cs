@@ -1,7 +1,10 @@
 namespace Picodata.Sql.Commands;
 
-/// <summary>The first table of a tier is being made: the session has the cluster take that down (<see cref="IShards.ClaimAsync"/>), and runs the statement again.</summary>
-internal sealed class TierUnclaimedException(string tier) : Exception
+/// <summary>
+/// A new table is the first one of its tier or replicaset. The session has the cluster record that (<see cref="IShards.ClaimAsync"/>),
+/// and runs the statement again.
+/// </summary>
+internal sealed class UnclaimedPlaceException(SpreadTable table) : Exception
 {
-    public string Tier => tier;
+    public SpreadTable Table => table;
 }

@@ -30,7 +30,7 @@ internal static class StagedTables
             if (isPlaced && table.Spread is { } spread && table.Tier != context.HomeTier
                 && !context.Shards!.TryPlace(context.Transaction, spread))
             {
-                throw new TierUnclaimedException(table.Tier);
+                throw new UnclaimedPlaceException(spread);
             }
         }
 
@@ -67,7 +67,7 @@ internal static class StagedTables
 
         TableTier tier = context.Tiers.FirstOrDefault(one => one.Name == table.Tier && one is { BucketCount: > 0, HasInstances: true })
             ?? context.Tiers.First(one => one.IsDefault);
-        return table.Spread is null
+        return table.Spread is null or { IsWhole: true }
             ? table.Distribution with { Columns = [], Tier = context.HomeTier }
             : table.Distribution with { Tier = tier.Name };
     }

@@ -127,7 +127,7 @@ internal sealed partial class FragmentFrom
     {
         (double lefts, double rights) = (join.Left.Estimate.Rows, join.Right.Estimate.Rows);
         ExchangeGain gain = join.IsLookup ? new(lefts * RowsOfLookup, 0) : new(lefts + rights, rights);
-        if (!(gain.Rows >= LeastExchanged) || !join.MayBring || MayBringRight(join) || MayBringLeft(join) || !AreOfOneTier(left, right))
+        if (!(gain.Rows >= LeastExchanged) || !join.MayBring || MayBringRight(join) || MayBringLeft(join) || !HaveSamePlaces(left, right))
         {
             return null;
         }

@@ -6,7 +6,8 @@ namespace Picodata.Sql;
 /// <summary>
 /// Writes what a fragment reads: a scan of a spread table, or joins that each place can make by itself. These are
 ///
-/// 1. joins of rows that are at the same place when they match: their condition says that the distribution keys are equal;
+/// 1. joins of rows that are at the same place when they match: their condition says that the distribution keys are equal, or
+///    their tables are placed at one replicaset;
 /// 2. joins with few rows that are brought to each place. Not all kinds: a row that has to be given when nothing matches it must not be at several places;
 /// 3. with <see cref="LeastExchanged"/>, joins and groupings of rows that the places send to each other first.
 ///
@@ -80,7 +81,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         bool isReversed = scan is IndexScanNode { Descending: true };
         return new PlacedRows(from, conditions, row)
         {
-            Keys = [[.. scan.Table.Distribution.Columns.Select(ordinal => Column(range, ordinal))]],
+            Keys = [[.. scan.Table.Spread!.KeyFields.Select(ordinal => Column(range, ordinal))]],
             Table = scan.Table,
             Aliases = [scan.Alias],
             Order = [.. order.Parts.Select(part => (Column(range, part.Ordinal), part.Descending != isReversed))],
@@ -320,9 +321,10 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
 
     /// <summary>Rows that match are at the same place.</summary>
     private static bool AreTogether(PlacedRows left, PlacedRows right, List<(BoundColumn, BoundColumn)> equal) =>
-        AreOfOneTier(left, right) && left.Keys.Any(one => right.Keys.Any(other => one.Length == other.Length && one.Zip(other).All(equal.Contains)));
+        HaveSamePlaces(left, right) && (left.Table!.Replicaset is not null
+            || left.Keys.Any(one => right.Keys.Any(other => one.Length == other.Length && one.Zip(other).All(equal.Contains))));
 
-    private static bool AreOfOneTier(PlacedRows left, PlacedRows right) => left.Table!.BucketCount == right.Table!.BucketCount && left.Table.Tier == right.Table.Tier;
+    private static bool HaveSamePlaces(PlacedRows left, PlacedRows right) => left.Table!.Spread!.HasPlacesOf(right.Table!.Spread!);
 
     /// <summary>Further keys: columns that are equal to those of a key in every row.</summary>
     private static List<BoundColumn[]> Closure(List<BoundColumn[]> keys, List<(BoundColumn, BoundColumn)> equal)

@@ -54,7 +54,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     } ?? Inputs(node, isOrdered);
 
     /// <summary>What EXPLAIN says of scans of spread tables.</summary>
-    public static string PlacesOf(IReadOnlyList<TableScanNode> scans) => scans.All(SpreadAccesses.IsByKey) ? "by the key" : "all";
+    public static string PlacesOf(IReadOnlyList<TableScanNode> scans) =>
+        scans.All(SpreadAccesses.IsByKey) ? "by the key" : scans[0].Table.Replicaset is { } placed ? $"placed at {placed}" : "all";
 
     private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Spread is not null && isSpread(table.SpaceId) ? node with { Places = places } : node;
 

@@ -36,6 +36,9 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Tables"/>
     public SpreadTable[] Tables => Plan.Keyed!.Tables;
 
+    /// <summary>Where its spread tables are placed, or its database if it has no such tables. Null when they are not.</summary>
+    public string? Replicaset => Tables is [var first, ..] ? first.Replicaset : Plan.Catalog.Catalog.Database.Replicaset;
+
     /// <summary>False when it neither reads a table nor calls a stored function.</summary>
     public bool MayUseRows => Spaces.Length > 0 || Plan.CallsRoutines;
 

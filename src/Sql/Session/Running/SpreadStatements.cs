@@ -229,5 +229,5 @@ internal sealed class SpreadStatements(
     private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
 
     private static bool HasPlaces(Transaction current, uint spaceId) =>
-        current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out ReadOnlySpan<byte> map) && SpreadTable.HasPlaces(map);
+        current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out ReadOnlySpan<byte> map) && SpreadTable.PlacesIn(map) is not [];
 }

@@ -38,7 +38,9 @@ internal sealed class HomeShards(Database database) : IShards
 
     public bool TryPlace(Transaction home, SpreadTable table) => throw new NotSupportedException("there is one tier");
 
-    public ValueTask ClaimAsync(string tier, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
+    public ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
+
+    public void CheckPlace(string replicaset) => throw new NotSupportedException("there is one replicaset");
 
     /// <summary>Never: all statements are to go the coordinator's way.</summary>
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;

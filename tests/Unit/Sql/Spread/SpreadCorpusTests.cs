@@ -64,6 +64,27 @@ public sealed class SpreadCorpusTests
         await CompareScriptAsync(file, 4);
     }
 
+    [Theory]
+    [InlineData("foreign-keys.txt")]
+    [InlineData("partial-indexes.txt")]
+    public async Task Scripts_give_the_same_outputs_in_a_placed_database(string file)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using (var admin = new SqlClient(places.Bench.Session()))
+        {
+            await admin.RunAsync("alter database picodata set replicaset owner1");
+        }
+
+        await CompareScriptAsync(places.Bench, file, places.SpreadAsync);
+        Assert.NotEmpty(places.Calls);
+    }
+
+    [Theory]
+    [MemberData(nameof(Scripts))]
+    [Trait("speed", "long")]
+    public Task All_scripts_give_the_same_outputs_in_a_placed_database(string file) =>
+        Scripts_give_the_same_outputs_in_a_placed_database(file);
+
     private static async Task CompareScriptAsync(string file, int count)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(count);

@@ -15,6 +15,37 @@ public sealed class SpreadJoinTests
     [Fact]
     public Task Joins_made_by_chance_give_the_same_rows_when_places_exchange_rows() => CompareAsync(3, seed: 1, queries: 120, leastExchanged: 0);
 
+    /// <summary>The tables are spread when they are placed. They arrive one by one, so joins meet them at every stage.</summary>
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0.0)]
+    public async Task Joins_of_placed_tables_give_the_same_rows_while_the_tables_move(double? leastExchanged)
+    {
+        await using SpreadPlaces one = await SpreadPlaces.OpenAsync(1);
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3, leastExchanged: leastExchanged);
+        await using var here = new SqlClient(one.Bench.Session());
+        await using var placed = new SqlClient(places.Bench.Session());
+        await here.RunAsync(JoinQueries.Setup);
+        await placed.RunAsync(JoinQueries.Setup);
+        await places.SpreadAsync();
+        await placed.RunAsync("alter schema public set replicaset owner2");
+        var made = new JoinQueries(new Random(1));
+        await CompareAsync(40);
+        foreach (SpreadTable table in places.Bench.Engine.SpreadTables)
+        {
+            await places.Coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount)], "owner2", CancellationToken.None);
+            await CompareAsync(10);
+        }
+
+        async Task CompareAsync(int queries)
+        {
+            foreach (string sql in Enumerable.Range(0, queries).Select(_ => made.Next()))
+            {
+                Assert.True(await AnswerAsync(here, sql) == await AnswerAsync(placed, sql), sql);
+            }
+        }
+    }
+
     /// <summary><c>PICODATA_SEEDS</c> says how many times.</summary>
     [Fact]
     [Trait("speed", "long")]

@@ -23,6 +23,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     private readonly Lock gate = new();
     private TestOwners? way;
     private int computing;
+    private bool isClosed;
     private TaskCompletionSource changed = new();
 
     private SpreadPlaces(Dictionary<string, Database> owners) => this.owners = owners;
@@ -125,23 +126,28 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         told.SetResult();
     }
 
-    /// <summary>Deals the buckets of tables that are all at home to the places. Leaves out tables that somebody uses.</summary>
+    /// <summary>
+    /// Deals the buckets of tables that are all at home to the places, and brings placed tables to theirs.
+    /// Leaves out tables that somebody uses.
+    /// </summary>
     public async Task SpreadAsync()
     {
         string[] places = [Home, .. owners.Keys];
         foreach (SpreadTable table in Bench.Engine.SpreadTables)
         {
-            if (Coordinator.RangesOf(table) is not [(_, Home)])
+            IReadOnlyList<(int Last, string Owner)> ranges = Coordinator.RangesOf(table);
+            if (table.Replicaset is null ? ranges is not [(_, Home)] : ranges.All(range => range.Owner == table.Replicaset))
             {
                 continue;
             }
 
             try
             {
-                for (int i = 0; i < places.Length; i++)
+                string[] targets = table.Replicaset is { } placed ? [placed] : places;
+                foreach ((int place, string target) in targets.Index())
                 {
-                    int place = i;
-                    await Coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount).Where(bucket => bucket % places.Length == place)], places[i], CancellationToken.None);
+                    int[] buckets = [.. Enumerable.Range(1, table.BucketCount).Where(bucket => bucket % targets.Length == place)];
+                    await Coordinator.MoveAsync(table, buckets, target, CancellationToken.None);
                 }
             }
             catch (DbException busy) when (busy.SqlState == SqlStates.LockNotAvailable)
@@ -155,6 +161,11 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     {
         await Bench.Engine.DisposeAsync();
         await Coordinator.DisposeAsync();
+
+        // A sample may still be on its way in the background. It must not read the home's memory after that is freed.
+        await copying.WaitAsync();
+        isClosed = true;
+        copying.Release();
         await way!.DisposeAsync();
         await Bench.DisposeAsync();
         foreach (SqlEngine engine in engines.Values)
@@ -213,7 +224,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         await copying.WaitAsync();
         try
         {
-            using DatabaseImage image = home.OpenGlobalImage();
+            using DatabaseImage image = isClosed ? throw new PeerException(PeerFailure.Unreachable, "closed") : home.OpenGlobalImage();
             if (known.GetValueOrDefault(owner, -1) == image.Lsn)
             {
                 return;

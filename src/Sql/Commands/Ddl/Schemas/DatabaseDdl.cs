@@ -20,13 +20,17 @@ internal static class DatabaseDdl
         var made = new DatabaseDef(oid, statement.Name, owner);
         foreach ((string name, string value) in statement.Options)
         {
-            made = IsAsAll(context, name, value) ? made : WithOption(made, name, value);
+            made = name == "replicaset" || IsAsAll(context, name, value) ? made : WithOption(made, name, value);
         }
 
         context.PutDatabase(all.FindDatabase(DatabaseDef.FirstOid)! with { HasOthers = true });
         context.PutDatabase(made);
         context.PutSchema(SchemaDef.Public with { Oid = SchemaDdl.NextOid(context), Owner = owner, Database = oid });
         context.Audit(CatalogKind.Database, "create", "created", made.Name);
+        if (statement.Options.TryGetValue("replicaset", out string? replicaset))
+        {
+            PlacementDdl.Place(context, made, replicaset);
+        }
     }
 
     private static void CheckName(DdlContext context, string name)
@@ -91,6 +95,9 @@ internal static class DatabaseDdl
                 break;
             case OwnerAction owner:
                 GiveTo(context, database, context.GiveAway(owner, AccessObject.Of(database)));
+                break;
+            case PlacementAction placement:
+                PlacementDdl.Place(context, database, placement.Replicaset);
                 break;
             case DatabaseSettingAction setting:
                 context.PutDatabase(WithSetting(database, setting, context.User.Id));

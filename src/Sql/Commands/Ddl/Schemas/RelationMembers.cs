@@ -54,6 +54,7 @@ internal sealed class RelationMembers : ISchemaMembers
         }
 
         TypeDdl.CheckRelationName(context.Catalog, schema.Oid, relation.Name);
+        PlacementDdl.Prepare(context, moved.OfType<TableDef>(), context.Catalog.Namespaces.ReplicasetOf(schema));
         foreach (Relation one in moved)
         {
             context.FollowName(NameKind.Relation, one.SchemaOid, one.Name, schema, one.Name);

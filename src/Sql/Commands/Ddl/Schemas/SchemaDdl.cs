@@ -64,6 +64,12 @@ internal static class SchemaDdl
             return;
         }
 
+        if (statement.Action is PlacementAction placement)
+        {
+            PlacementDdl.Place(context, schema, placement.Replicaset);
+            return;
+        }
+
         string name = ((RenameAction)statement.Action).NewName;
         context.Gate.RequireCreateSchema(context.Catalog.Database);
         CheckName(context, name);
