@@ -3,6 +3,7 @@
 A program is run in a folder that it keeps the application's files in, with the server of the PG* variables:
   NAME.py begin   makes a user and a database, migrates, uses the application, restarts it and looks for its data
   NAME.py again   starts it, looks for its data, and writes some more
+"begin REPLICASET" places the database at that replicaset.
 """
 from __future__ import annotations
 
@@ -130,6 +131,7 @@ class Application:
         command = self.configure()
         if sys.argv[1] == "begin":
             statements = [f"CREATE ROLE {self.name} WITH LOGIN PASSWORD '{PASSWORD}'", f"CREATE DATABASE {self.name} WITH OWNER {self.name} ENCODING 'UTF8'"]
+            statements += [f"ALTER DATABASE {self.name} SET REPLICASET {replicaset}" for replicaset in sys.argv[2:]]
             subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", *(f"--command={statement}" for statement in statements)], check=True)
             self.migrate()
             with self.serving(command) as web:

@@ -62,18 +62,44 @@ public sealed partial class ApplicationTests : IDisposable
         await RunAsync(application, "again", restored);
     }
 
+    [Fact]
+    public async Task Applications_run_in_databases_that_are_placed_at_different_replicasets_and_change_places()
+    {
+        Installed("complete");
+        await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 1, ClusterProcesses.Apart(3));
+        (InstanceProcess home, InstanceProcess second, InstanceProcess third) = (cluster["i1"], cluster["i2"], cluster["i3"]);
+        await RunAsync("Gitea", "begin", second, "default_2");
+        await RunAsync("Redmine", "begin", third, "default_3");
+        await UntilArrivedAsync("gitea default_2, redmine default_3");
+
+        await home.ScalarAsync("ALTER DATABASE gitea SET REPLICASET default_3; ALTER DATABASE redmine SET REPLICASET default_2");
+        await Task.WhenAll(RunAsync("Gitea", "again", second), RunAsync("Redmine", "again", third));
+
+        await UntilArrivedAsync("gitea default_3, redmine default_2");
+        Assert.Equal(0L, await home.ScalarAsync("SELECT sum(home_tables)::int8 FROM _pico_placement"));
+
+        Task UntilArrivedAsync(string places) => cluster.UntilAsync(places, async () => places == await home.ScalarAsync(
+            "SELECT string_agg(database || ' ' || replicaset, ', ' ORDER BY database) FROM _pico_placement "
+            + "WHERE pending_tables = 0 AND arrived_tables > 50") as string, TimeSpan.FromMinutes(5));
+    }
+
     private static async Task<bool> IsSpreadAsync(InstanceProcess instance, string application, string table)
     {
         (_, string output, _) = await Peer.PsqlAsync(instance, $"EXPLAIN ANALYZE SELECT * FROM {table}", "-d", application.ToLowerInvariant());
         return ReplicasetWithRows().Count(output) == 2;
     }
 
-    private async Task RunAsync(string application, string step, InstanceProcess instance)
+    private async Task RunAsync(string application, string step, InstanceProcess instance, params string[] more)
     {
         Peer.Require("psql");
         string program = Path.Combine(InstanceProcess.Root, "tests", "Applications", application + ".py");
+        string folder = Directory.CreateDirectory(files.Sub(application)).FullName;
+
+        // Gitea runs as another user.
+        File.SetUnixFileMode(files.Path, File.GetUnixFileMode(files.Path) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         (int exitCode, string output, string errors) = await Peer.RunAsync(
-            "env", ["-C", files.Path, "timeout", SecondsMax, Installed("conda/bin/python"), "-B", program, step], instance.ClientVariables);
+            "env", ["-C", folder, "timeout", SecondsMax, Installed("conda/bin/python"), "-B", program, step, .. more],
+            instance.ClientVariables);
         Assert.True(exitCode == 0 && output.EndsWith("done\n", StringComparison.Ordinal), $"{step} ended with {exitCode}:\n{output}{errors}\n{instance.LogTail()}");
     }
 

@@ -44,7 +44,7 @@ public sealed class DifferentialTests
                     (await RunAsync(ours, $"explain (costs off) select count(*) from {table}")).Rows.Any(line => line.Contains("Gather", StringComparison.Ordinal)));
             }
 
-            moving = moving.IsCompleted ? MoveAsync(cluster["i1"], end.Token) : moving;
+            moving = moving.IsCompleted ? MoveAsync(mixed, end.Token) : moving;
         });
         await end.CancelAsync();
         await moving;
@@ -65,7 +65,7 @@ public sealed class DifferentialTests
     {
         await using MixedCluster mixed = await MixedCluster.StartAsync(kind);
         using var end = new CancellationTokenSource();
-        Task moving = MoveAsync(mixed.Processes["i1"], end.Token);
+        Task moving = MoveAsync(mixed, end.Token);
         await CompareChangesAsync(mixed.Entry, pause: 60);
         await end.CancelAsync();
         await moving;
@@ -107,11 +107,18 @@ public sealed class DifferentialTests
     }
 
     /// <summary>The second replicaset is to have all, some or none of the rows, and again something else.</summary>
-    private static async Task MoveAsync(InstanceProcess instance, CancellationToken end)
+    private static async Task MoveAsync(MixedCluster cluster, CancellationToken end)
     {
+        string[] placements = ["default_2", "default_2", "default_1", "default_2", "DEFAULT"];
+        InstanceProcess instance = cluster.Processes["i1"];
         for (int round = 0; !end.IsCancellationRequested; round++)
         {
             await instance.ScalarAsync($"UPDATE _pico_replicaset SET weight = {round % 3} WHERE name = 'default_2'");
+            if (cluster.IsPlaced)
+            {
+                await instance.ScalarAsync($"ALTER DATABASE picodata SET REPLICASET {placements[round % placements.Length]}");
+            }
+
             await Task.Delay(700, CancellationToken.None);
         }
     }

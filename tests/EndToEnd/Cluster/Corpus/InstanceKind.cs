@@ -8,4 +8,7 @@ public enum InstanceKind
     OwnerPrimary,
     OwnerReplica,
     WithoutRows,
+
+    /// <summary>As <see cref="OwnerPrimary"/>, and the first database is placed at that owner.</summary>
+    PlacedPrimary,
 }

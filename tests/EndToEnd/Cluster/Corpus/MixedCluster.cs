@@ -20,9 +20,13 @@ internal sealed class MixedCluster : IAsyncDisposable
         """;
 
     private readonly TempDirectory directory = new();
-    private readonly string[] doors = [.. Enum.GetValues<InstanceKind>().Select(_ => $"127.0.0.1:{Ports.Next()}")];
+    private readonly string[] doors = [.. Enumerable.Range(0, 5).Select(_ => $"127.0.0.1:{Ports.Next()}")];
 
-    private MixedCluster(InstanceKind kind) => EntryName = $"i{(int)kind + 1}";
+    private MixedCluster(InstanceKind kind)
+    {
+        IsPlaced = kind == InstanceKind.PlacedPrimary;
+        EntryName = $"i{(int)(IsPlaced ? InstanceKind.OwnerPrimary : kind) + 1}";
+    }
 
     /// <summary>All, or those that <c>PICODATA_KINDS</c> names.</summary>
     public static TheoryData<InstanceKind> Kinds => [.. Environment.GetEnvironmentVariable("PICODATA_KINDS")?.Split(',').Select(Enum.Parse<InstanceKind>) ?? Enum.GetValues<InstanceKind>()];
@@ -30,6 +34,8 @@ internal sealed class MixedCluster : IAsyncDisposable
     public ClusterProcesses Processes { get; private set; } = null!;
 
     public string EntryName { get; }
+
+    public bool IsPlaced { get; }
 
     public InstanceProcess Entry => Processes[EntryName];
 
@@ -99,6 +105,11 @@ internal sealed class MixedCluster : IAsyncDisposable
         await RunAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await Processes.UntilAsync("two replicasets have buckets", async () =>
             await RunAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active' AND target_replicaset_name IS NULL") is 2L);
+        if (IsPlaced)
+        {
+            await RunAsync("ALTER DATABASE picodata SET REPLICASET default_2");
+        }
+
         await CheckKindsAsync();
     }
 }

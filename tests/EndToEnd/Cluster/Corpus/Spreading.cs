@@ -15,6 +15,8 @@ internal sealed class Spreading(MixedCluster cluster)
     private const string HasTransactions =
         "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE state LIKE 'idle in transaction%') OR EXISTS (SELECT FROM pg_prepared_xacts)";
 
+    private const string HasPending = "SELECT EXISTS (SELECT FROM _pico_placement WHERE pending_tables > 0)";
+
     private readonly HashSet<string> spread = [];
     private int weight;
 
@@ -27,6 +29,12 @@ internal sealed class Spreading(MixedCluster cluster)
         if (await cluster.RunAsync(HasTransactions) is true)
         {
             return false;
+        }
+
+        if (cluster.IsPlaced && await cluster.RunAsync(HasPending) is true)
+        {
+            await WakeMoverAsync();
+            await cluster.Processes.UntilAsync("the placed tables have arrived", async () => await cluster.RunAsync(HasPending) is false);
         }
 
         foreach (string[] table in (await cluster.ListAsync(Sharded)).Select(line => line.Split('\t')))
