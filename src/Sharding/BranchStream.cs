@@ -288,7 +288,11 @@ internal sealed class BranchStream(
     private CancellationToken NextStop() => (making = making.IsCancellationRequested ? new CancellationTokenSource() : making).Token;
 
     private ValueTask Prepare(MsgPackReader reader) => Running.PrepareAsync(
-        new PartPromise(new Guid(reader.ReadBinary()), !reader.AtEnd && reader.ReadBoolean()) { Tables = reader.AtEnd ? [] : reader.ReadList(BranchWire.ReadTable) });
+        new PartPromise(new Guid(reader.ReadBinary()), !reader.AtEnd && reader.ReadBoolean())
+        {
+            Tables = reader.AtEnd ? [] : reader.ReadList(BranchWire.ReadTable),
+            ChangesMap = !reader.AtEnd && reader.ReadBoolean(),
+        });
 
     private ValueTask<HoldAnswer> Hold(MsgPackReader reader)
     {

@@ -38,6 +38,9 @@ public sealed record PartPromise(Guid Id, bool PrecedesDefinitions = false)
 {
     /// <summary>Lets the owner tell which buckets the part writes. In other tables it counts as writing all.</summary>
     public IReadOnlyList<SpreadTable> Tables { get; init; } = [];
+
+    /// <summary>The home changes a bucket map with it. The part's commit then writes <see cref="LastMove"/>.</summary>
+    public bool ChangesMap { get; init; }
 }
 
 /// <summary>Part of a scan at an owner.</summary>

@@ -328,10 +328,11 @@ internal sealed class RemoteBranch : IBranch
         mayBePrepared = true;
         MsgPackWriter call = link.Open(BranchCall.Prepare);
         call.WriteBinary(promise.Id.ToByteArray());
-        if (promise.PrecedesDefinitions || promise.Tables.Count > 0)
+        if (promise.PrecedesDefinitions || promise.Tables.Count > 0 || promise.ChangesMap)
         {
             call.WriteBoolean(promise.PrecedesDefinitions);
             call.WriteList(promise.Tables, table => BranchWire.WriteTable(call, table));
+            call.WriteBoolean(promise.ChangesMap);
         }
         await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
     }

@@ -11,7 +11,8 @@ namespace Picodata.Sharding;
 ///
 /// <c>["pico:shards:SPACE", buckets, [replicaset, ...], [last, owner, last, owner, ...]]</c>: ranges of buckets, each by its last one and the place of its owner in the list. No row: all are at home.
 /// No replicasets and no ranges: the table's tier has none that could have rows, and nobody can write any (<see cref="IsUnplaced"/>).
-/// Since 0.3.0 a fifth field, <c>true</c>, makes the row a global one.
+/// Since 0.3.0 a fifth field, <c>true</c>, makes the row a global one. After a move a sixth has an LSN of the home, so that
+/// a map which returns to an earlier state is another row.
 /// </summary>
 internal sealed class ShardMap
 {
@@ -127,10 +128,11 @@ internal sealed class ShardMap
 
     /// <summary>The row of <c>_schema</c>.</summary>
     /// <param name="isGlobal">The home sends it to all replicasets. Every member must run 0.3.0.</param>
-    public byte[] ToRow(uint spaceId, bool isGlobal)
+    /// <param name="movedAt">The sixth field of a global row; null for none.</param>
+    public byte[] ToRow(uint spaceId, bool isGlobal, long? movedAt = null)
     {
         var row = new MsgPackWriter();
-        row.WriteArrayHead(isGlobal ? GlobalFields : GlobalFields - 1);
+        row.WriteArrayHead(!isGlobal ? GlobalFields - 1 : movedAt is null ? GlobalFields : GlobalFields + 1);
         row.WriteRaw(KeyOf(spaceId).AsSpan(1));
         row.WriteInt64(ownerOf.Length);
         row.WriteTexts(IsUnplaced ? [] : owners);
@@ -143,6 +145,8 @@ internal sealed class ShardMap
         }
         if (isGlobal)
             row.WriteBoolean(true);
+        if (isGlobal && movedAt is { } lsn)
+            row.WriteInt64(lsn);
         return row.ToArray();
     }
 }

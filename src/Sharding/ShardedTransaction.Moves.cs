@@ -125,7 +125,8 @@ internal sealed partial class ShardedTransaction
     /// <summary>Writes a table's map.</summary>
     public void WriteMap(SpreadTable table, ShardMap map)
     {
-        byte[] key = ShardMap.KeyOf(table.SpaceId), row = map.ToRow(table.SpaceId, coordinator.Gate.IsUpgraded);
+        byte[] key = ShardMap.KeyOf(table.SpaceId);
+        byte[] row = map.ToRow(table.SpaceId, coordinator.Gate.IsUpgraded, coordinator.Database.AppliedLsn);
         Expect(home.TryGetLatest(SystemSpaces.Schema, key, out _) ? home.Update(SystemSpaces.Schema, key, row) : home.Insert(SystemSpaces.Schema, row));
     }
 

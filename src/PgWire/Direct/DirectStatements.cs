@@ -10,22 +10,26 @@ namespace Picodata.PgWire;
 /// </summary>
 public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters, ILogger logger)
 {
+    private readonly ReplicaReads replicas = new(places);
+
     internal IDirectPlaces Places => places;
 
     internal SqlCounters Counters => counters;
 
     /// <summary>Runs a request here, for any instance.</summary>
     /// <param name="lost">Cancelled when nothing more can come from there.</param>
-    public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) =>
-        ReplyAsync(request, request.Commits is null ? RunAsync(request, draws: null, block: null, lost) : EndHereAsync(request, lost));
+    public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) => ReplyAsync(
+        request,
+        request.Commits is not null ? EndHereAsync(request, lost)
+        : places.OwnRows is null && ReplicaReads.MayTake(request) ? replicas.RunAsync(request, isChosen: true)
+        : RunAsync(request, draws: null, block: null, lost));
 
     /// <summary>Runs a statement for a client of this instance.</summary>
     /// <param name="draws">Gets the values that the statement draws, as pending ones.</param>
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     internal ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws, ClientBlock? block) =>
-        draws.HasRoom
-            ? ReplyAsync(request, RunAsync(request, draws, block, CancellationToken.None))
-            : new(DirectReply.Left(HomeReason.Session));
+        !draws.HasRoom ? new(DirectReply.Left(HomeReason.Session))
+        : ReplyAsync(request, ReplicaReads.MayTake(request) ? ReadAsync(request, draws) : RunAsync(request, draws, block, default));
 
     /// <summary>Ends one part of a block, for a client of this instance.</summary>
     /// <param name="writes">The request commits writes.</param>
@@ -73,6 +77,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         writer.Error(error, "ERROR");
         return new DirectReply(writer.Written.ToArray());
     }
+
+    private async ValueTask<DirectReply> ReadAsync(DirectRequest request, DirectDraws draws) =>
+        await replicas.RunAsync(request, isChosen: false).ConfigureAwait(false) is { Answer: not null } reply
+            ? reply
+            : await RunAsync(request, draws, block: null, CancellationToken.None).ConfigureAwait(false);
 
     /// <param name="draws">Null when another instance has chosen this one.</param>
     private async ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws? draws, ClientBlock? block, CancellationToken lost)

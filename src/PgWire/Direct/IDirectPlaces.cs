@@ -22,6 +22,9 @@ public interface IDirectPlaces
     /// <summary>Null unless this instance is the primary of another replicaset than the home.</summary>
     IDirectRows? OwnRows { get; }
 
+    /// <summary>Null unless this instance is a replica.</summary>
+    IDirectRows? ReplicaRows { get; }
+
     /// <summary>The primary of this instance's replicaset. Null when that is the home, or has no primary.</summary>
     DirectOwner? Nearest { get; }
 
@@ -31,6 +34,9 @@ public interface IDirectPlaces
     /// <summary>The primary of a replicaset with placed tables. Null for the home, and when it has no primary or no such tables.</summary>
     DirectOwner? PrimaryOf(string replicaset);
 
+    /// <summary>The replica that should read a bucket of a table for this instance's clients. Null when the primary should.</summary>
+    DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader);
+
     /// <summary>
     /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>).
     /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that commits writes.
@@ -38,7 +44,7 @@ public interface IDirectPlaces
     ValueTask<DirectReply> SendAsync(string address, DirectRequest request, bool writes);
 }
 
-/// <summary>The primary of another replicaset than the home.</summary>
+/// <summary>The primary of another replicaset than the home, or for a read any replica.</summary>
 /// <param name="Address">Its iproto address; empty for this instance itself.</param>
 public sealed record DirectOwner(string Replicaset, string Address)
 {

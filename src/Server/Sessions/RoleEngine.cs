@@ -16,7 +16,8 @@ internal sealed class RoleEngine(
     {
         bool isHome = member.IsHome;
         DataPath path = rows.Data!;
-        IAsyncDisposable? beside = onlyReads ? null
+        IAsyncDisposable? beside =
+            onlyReads ? new ReplicaRows(path.Database, member.Self.ReplicasetName, WaitOnReplica(path, isHome), here.Time)
             : !isHome ? spread.ServeBranches(path)
             : StandbyPosition.Of(path.Database) is { } position ? new StandbyFollower(here, path.Database, position)
             : spread.Coordinate(path);
@@ -46,9 +47,8 @@ internal sealed class RoleEngine(
             WaitCurrent = (isHome, onlyReads) switch
             {
                 (true, false) => beside is StandbyFollower ? _ => ValueTask.CompletedTask : null,
-                (true, true) => node.WaitCurrentAsync,
                 (false, false) => global.Follower().WaitCurrentAsync,
-                _ => cancel => global.WaitOnReplicaAsync(node, cancel),
+                _ => WaitOnReplica(path, isHome),
             },
             FollowsArchive = beside is StandbyFollower,
             HoldsGlobalRowsOnly = !isHome,
@@ -56,6 +56,9 @@ internal sealed class RoleEngine(
             ExchangePeers = spread.ExchangePeers(),
         }, path, coordinator));
     }
+
+    private Func<CancellationToken, ValueTask> WaitOnReplica(DataPath path, bool isHome) =>
+        isHome ? path.Node.WaitCurrentAsync : cancel => global.WaitOnReplicaAsync(path.Node, cancel);
 
     private TableTier[] TellTiers()
     {

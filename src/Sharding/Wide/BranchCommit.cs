@@ -44,6 +44,7 @@ internal sealed class BranchCommit(Coordinator coordinator, Transaction home, Pl
         var promise = new PartPromise(Id, home.ChangesSchema && coordinator.KnowsParts)
         {
             Tables = coordinator.KnowsParts && !home.ChangesSchema ? Tables : [],
+            ChangesMap = ChangesMap && coordinator.KnowsParts,
         };
         await Task.WhenAll(written.Select(place => place.PrepareAsync(promise))).ConfigureAwait(false);
         return true;

@@ -32,6 +32,9 @@ internal sealed record PreparedPart(Guid Id, PartNote Note, PreparedBuckets.Entr
     /// <summary>Applying it may take longer than a stream can go without a heartbeat.</summary>
     public bool IsLarge { get; init; }
 
+    /// <summary>Its record does not tell, so this is true for all parts that an earlier reign has prepared for the home.</summary>
+    public bool MayChangeMap { get; init; }
+
     /// <summary>The log has told that its decider is away.</summary>
     public bool IsReported { get; set; }
 

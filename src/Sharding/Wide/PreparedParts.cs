@@ -31,6 +31,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
                     HasRecord = true,
                     IsLarge = true,
                     IsRolledBack = rolledBack is not null,
+                    MayChangeMap = note.Decider == PartNote.Home && reign.Wire.AreAllUpgraded(),
                 });
             }
         }
@@ -65,6 +66,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
                 HasRecord = number != 0,
                 HasBranch = true,
                 IsLarge = isLarge,
+                MayChangeMap = promise.ChangesMap,
             });
         }
 
@@ -220,7 +222,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
 #if PLANTED_BUGS
         PlantedBugs.LeavesNoTrace ? [] :
 #endif
-        part.Note.HasSiblings ? applied.Add(part.Id, part.Decider) : [];
+        part.Note.HasSiblings ? applied.Add(part.Id, part.Decider) : part.MayChangeMap ? LastMove.RowOf(part.Id) : [];
 
     /// <summary>Under the lock.</summary>
     private long Promise(DirectBlock block, string decider, IReadOnlyList<string> places)

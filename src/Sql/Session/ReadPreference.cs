@@ -4,7 +4,7 @@ using Picodata.Sql.Parsing;
 namespace Picodata.Sql;
 
 /// <summary>
-/// <c>OPTION (READ_PREFERENCE = leader | replica | any)</c> of one statement, in place of the session's <c>read_preference</c>. It counts where others write: at the primary all that is read is current.
+/// <c>OPTION (READ_PREFERENCE = leader | replica | any)</c> of one statement, in place of the session's <c>read_preference</c>.
 /// </summary>
 internal static class ReadPreference
 {

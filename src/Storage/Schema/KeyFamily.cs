@@ -53,6 +53,9 @@ public sealed class KeyFamily
 
     public static KeyFamily Settled { get; } = new("pico:settled:", KeySubject.Sharding, isBookkeeping: true);
 
+    /// <summary>The last transaction that has moved rows to or from a replicaset other than the home.</summary>
+    public static KeyFamily LastMove { get; } = new("pico:moved", KeySubject.Sharding, isBookkeeping: true);
+
     /// <summary>The home sends a map to the other replicasets if it has a fifth field (<see cref="GlobalRows"/>).</summary>
     public static KeyFamily BucketMap { get; } = new("pico:shards:", KeySubject.Sharding);
 

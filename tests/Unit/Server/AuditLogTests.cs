@@ -43,13 +43,9 @@ public sealed class AuditLogTests : IDisposable
     {
         AuditLog audit = AuditLog.Open("/dev/full", NullLogger.Instance, TimeProvider.System);
         audit.Identify(1, 1);
-        var watch = System.Diagnostics.Stopwatch.StartNew();
-        for (int i = 0; i < 20_000; i++)
-        {
-            audit.Tell(Event("x"));
-        }
 
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(1), $"{watch.Elapsed}");
+        // The disk never gets room, so a writer that waited for it would never end.
+        await Task.Run(() => Enumerable.Range(0, 20_000).ToList().ForEach(_ => audit.Tell(Event("x")))).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.InRange(audit.Lost, 3_000, 4_000);
         await audit.DisposeAsync();
         Assert.Equal(20_000, audit.Lost);

@@ -31,12 +31,16 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public IDirectRows? OwnRows => (sql.Beside as BranchService)?.Direct;
 
+    public IDirectRows? ReplicaRows => sql.Beside as ReplicaRows;
+
     /// <summary>Null before the instance has a catalog.</summary>
     private Owners? Now => member.CatalogIfOpen?.Image is not { } image ? null : owners is { } known && ReferenceEquals(known.Image, image) ? known : owners = Look(image);
 
     public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
 
     public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
+
+    public DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader) => Now!.Replicas.Find(table, bucket, reader);
 
     public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request, bool writes) =>
         lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
@@ -62,7 +66,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
         var placed = model.Replicasets.Keys.Where(model.HasPlacedTables).Select(Find).OfType<DirectOwner>()
             .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
-        return new Owners(image, maySpread, buckets, placed, member.SelfIfKnown is { } self ? Find(self.ReplicasetName) : null);
+        InstanceRow? self = member.SelfIfKnown;
+        return new Owners(image, maySpread, buckets, placed, self is null ? null : Find(self.ReplicasetName), new(model, self));
 
         DirectOwner? Find(string replicaset) =>
             replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
@@ -114,10 +119,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     /// <param name="Placed">For each replicaset with placed tables, what <see cref="PrimaryOf"/> gives.</param>
     private sealed record Owners(
         CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, Dictionary<string, DirectOwner> Placed,
-        DirectOwner? Nearest)
+        DirectOwner? Nearest, ReplicaChoice Replicas)
     {
         public bool Include(string address) =>
-            Nearest?.Address == address || Placed.Values.Any(known => known.Address == address)
+            Nearest?.Address == address || Replicas.Includes(address) || Placed.Values.Any(known => known.Address == address)
             || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));
     }
 }

@@ -74,7 +74,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("sql_preemption_opcode_max", SystemParameterType.Unsigned, "1024") { Min = 1, WithoutEffect = OwnThreads },
         new("jwt_secret", SystemParameterType.Text, "") { WithoutEffect = "web UI tokens are random and unsigned, and web UI login cannot be turned off" },
         new("sql_motion_row_max", SystemParameterType.Unsigned, "5000") { Help = "Maximum number of rows that a statement moves between replicasets; the default and 0 mean no limit" },
-        new("read_preference", SystemParameterType.Text, "leader") { Help = "What new sessions with forward = off read: leader is current, replica and any may lag" },
+        new("read_preference", SystemParameterType.Text, "leader") { Help = "What new sessions read: leader is current; replica and any may use replicas, which lag" },
         new("sql_storage_cache_count_max", SystemParameterType.Unsigned, "50") { Min = 1, WithoutEffect = PlansOfSessions },
         new("sql_storage_cache_size_max", SystemParameterType.Unsigned, "5242880") { Min = 1, WithoutEffect = PlansOfSessions },
         new("sql_log", SystemParameterType.Bool, "false") { WithoutEffect = "statements are logged in the audit log, see AUDIT POLICY" },

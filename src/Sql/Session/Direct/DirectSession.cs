@@ -121,6 +121,19 @@ internal sealed class DirectSession(
     public int? BucketOf(DirectStatement statement, Datum[] parameters) =>
         statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn?.Value);
 
+    public Reader ReaderOf(DirectStatement statement, Datum[] parameters)
+    {
+        try
+        {
+            return statement.MayWrite || statement.Plan.Keyed!.Draws ? Reader.Leader : Enum.Parse<Reader>(
+                ReadPreference.Of(statement.Plan.Statement, parameters) ?? evaluation.Settings!.Get("read_preference")!, ignoreCase: true);
+        }
+        catch (DbException)
+        {
+            return Reader.Leader; // The value is invalid.
+        }
+    }
+
     public async ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output)
     {
         clock.Begin();

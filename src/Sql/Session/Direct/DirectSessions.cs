@@ -48,6 +48,10 @@ public sealed class DirectSessions
     /// </summary>
     public static bool SendsMetadata(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_query_metadata"u8) >= 0;
 
+    /// <summary>A cheap test before <see cref="IDirectSession.ReaderOf"/>. False when only a primary may run the statement.</summary>
+    public static bool MayPreferReplica(ReadOnlySpan<byte> profile, string sql) =>
+        profile.IndexOf("read_preference"u8) >= 0 || sql.Contains("read_preference", StringComparison.OrdinalIgnoreCase);
+
     internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
     {
         var profile = new MsgPackWriter();

@@ -127,6 +127,9 @@ public interface IDirectSession
     /// <summary>Null when the parameters do not name a bucket.</summary>
     int? BucketOf(DirectStatement statement, Datum[] parameters);
 
+    /// <summary>By the statement's option, or else the session's setting. One that may write or draw needs the leader.</summary>
+    Reader ReaderOf(DirectStatement statement, Datum[] parameters);
+
     /// <summary>
     /// Runs and commits a statement. True: the output may be shown. False: nothing has happened, and the home has to run it.
     /// A <see cref="DbException"/> is the end of a commit, which the client has to be told.

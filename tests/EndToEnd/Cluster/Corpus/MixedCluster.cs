@@ -76,6 +76,10 @@ internal sealed class MixedCluster : IAsyncDisposable
     /// <summary>Direct statements that the instances have run.</summary>
     public async Task<double> CountDirectAsync() => (await Task.WhenAll(doors.Select(Scraped.FromAsync))).Sum(metrics => metrics.Sum("pico_sql_direct_statements_total"));
 
+    /// <summary>Those that one instance has run.</summary>
+    public async Task<double> CountDirectAsync(string instance) =>
+        (await Scraped.FromAsync(doors[int.Parse(instance[1..]) - 1])).Sum("pico_sql_direct_statements_total");
+
     /// <summary>Throws unless each instance still is of its kind.</summary>
     public async Task CheckKindsAsync() => Assert.Equal(
         ["i1 default_1 i1", "i2 default_1 i1", "i3 default_2 i3", "i4 default_2 i3", "i5 router_1 i5"],

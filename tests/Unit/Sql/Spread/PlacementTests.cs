@@ -119,15 +119,20 @@ public sealed class PlacementTests : IAsyncLifetime
     {
         int[] all = [.. Enumerable.Range(1, 3000)];
         await PlaceAsync("owner1");
-        await places.Coordinator.MoveAsync(Table("orders"), [], all, "owner2", CancellationToken.None);
+
+        // This moves nothing, but it lists the keys of all buckets.
+        await places.Coordinator.MoveAsync(Table("orders"), [3000], all, "owner1", CancellationToken.None);
         await admin.RunAsync("create unique index codes on shop.orders (code)");
         await admin.RunAsync("insert into shop.orders select i, 1, i from generate_series(601, 620) i");
         await admin.RunAsync("drop index shop.codes");
 
         await places.Coordinator.MoveAsync(Table("orders"), all[..1500], all, "owner2", CancellationToken.None);
 
-        Assert.Equal("(620)", await admin.RunAsync(
-            "select count(*) from generate_series(1, 620) i where (select true from shop.orders where id = i)"));
+        foreach (int id in Enumerable.Range(601, 20))
+        {
+            Assert.Equal($"({id})", await admin.RunAsync($"select code from shop.orders where id = {id}"));
+        }
+
         await places.Coordinator.MoveAsync(Table("orders"), all[1500..], all, "owner2", CancellationToken.None);
         Assert.Equal("0 0 620", await RowsAsync("orders"));
     }

@@ -193,7 +193,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
             {
                 if (call is "begin" or "statement" or "hold")
                 {
-                    await CopyGlobalAsync(Coordinator.Database, owner);
+                    await CopyGlobalAsync(owner);
                 }
 
                 await Silence(call);
@@ -219,8 +219,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     ValueTask ITierPlaces.ClaimAsync(string tier, CancellationToken cancel) => default;
 
     /// <summary>S6: the owner has the definitions that the home has.</summary>
-    private async Task CopyGlobalAsync(Database home, string owner)
+    public async Task CopyGlobalAsync(string owner)
     {
+        Database home = Coordinator.Database;
         await copying.WaitAsync();
         try
         {

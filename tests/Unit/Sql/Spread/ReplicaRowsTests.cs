@@ -1,0 +1,129 @@
+using Picodata.Peers;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>
+/// The rules of docs/internals/replica-reads.md. The database of owner1 stands for its replica: it gets the home's global rows only when a
+/// test or a branch asks for them.
+/// </summary>
+public sealed class ReplicaRowsTests : IAsyncLifetime
+{
+    private static readonly int[] AllBuckets = [.. Enumerable.Range(1, 3000)];
+
+    private SpreadPlaces places = null!;
+    private SqlClient admin = null!;
+    private ReplicaRows replica = null!;
+
+    private Database Rows => places.Owners["owner1"];
+
+    private SpreadTable Table => places.Bench.Engine.SpreadTables.Single();
+
+    public async ValueTask InitializeAsync()
+    {
+        places = await SpreadPlaces.OpenAsync(3);
+        admin = new SqlClient(places.Bench.Session());
+        await admin.RunAsync("create table t (id int primary key); insert into t select generate_series(1, 100)");
+        await MoveAsync("owner1");
+        replica = new ReplicaRows(Rows, "owner1", _ => new ValueTask(places.CopyGlobalAsync("owner1")), TimeProvider.System);
+        await replica.SettleAsync();
+        Assert.True(await ReadsAsync(replica.Begin()));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await replica.DisposeAsync();
+        await admin.DisposeAsync();
+        await places.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_source_that_has_given_up_its_rows_does_not_go_by_its_old_map()
+    {
+        IDirectTicket before = replica.Begin();
+        await MoveAsync("owner2");
+        Assert.False(await ReadsAsync(before));
+
+        await replica.SettleAsync();
+        Assert.False(await ReadsAsync(replica.Begin()));
+    }
+
+    [Fact]
+    public async Task A_target_does_not_go_by_its_new_map_before_it_has_the_rows()
+    {
+        await MoveAsync("home");
+        await replica.SettleAsync();
+        var applying = new TaskCompletionSource();
+        var isDecided = new TaskCompletionSource();
+        places.Silence = call => call == "apply" && isDecided.TrySetResult() ? applying.Task : Task.CompletedTask;
+        Task move = MoveAsync("owner1");
+        await isDecided.Task.WaitAsync(TimeSpan.FromSeconds(30));
+
+        await places.CopyGlobalAsync("owner1");
+        Task settling = replica.SettleAsync();
+        bool readsEarly = await ReadsAsync(replica.Begin());
+        applying.SetResult();
+        await Task.WhenAll(move, settling);
+
+        Assert.False(readsEarly);
+        await Poll.UntilAsync(() => ReadsAsync(replica.Begin()));
+    }
+
+    [Fact]
+    public async Task Rows_that_have_left_and_returned_end_a_statement_that_began_before()
+    {
+        IDirectTicket before = replica.Begin();
+        await MoveAsync("home");
+        await MoveAsync("owner1");
+        await places.CopyGlobalAsync("owner1");
+        Assert.False(await ReadsAsync(before));
+    }
+
+    [Fact]
+    public async Task The_same_holds_at_the_home()
+    {
+        await MoveAsync("home");
+        await using var atHome = new ReplicaRows(places.Bench.Database, "home", _ => default, TimeProvider.System);
+        await atHome.SettleAsync();
+        (IDirectTicket first, IDirectTicket second) = (atHome.Begin(), atHome.Begin());
+        Assert.True(await ReadsAsync(first, places.Bench.Database));
+
+        await MoveAsync("owner1");
+        await MoveAsync("home");
+        Assert.False(await ReadsAsync(second, places.Bench.Database));
+    }
+
+    [Fact]
+    public async Task A_table_that_was_truncated_is_no_longer_read_here()
+    {
+        await admin.RunAsync("truncate t; insert into t values (1)");
+        await places.CopyGlobalAsync("owner1");
+        Assert.False(await ReadsAsync(replica.Begin()));
+    }
+
+    [Fact]
+    public async Task Ordinary_commits_at_several_places_disturb_no_statement()
+    {
+        IDirectTicket before = replica.Begin();
+        await admin.RunAsync("create table g (id int primary key) distributed globally");
+        await admin.RunAsync("insert into g values (1); insert into t values (1000)");
+        await places.CopyGlobalAsync("owner1");
+        Assert.True(await ReadsAsync(before));
+    }
+
+    [Fact]
+    public void A_replica_admits_no_write() => Assert.False(replica.Begin().Has(Table, writes: true));
+
+    /// <summary>True when a read of bucket 1 may show its result.</summary>
+    private async Task<bool> ReadsAsync(IDirectTicket ticket, Database? at = null)
+    {
+        using Transaction transaction = (at ?? Rows).BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return ticket.Admits(Table, 1) && await ticket.CommitAsync(transaction) is not null;
+    }
+
+    private Task MoveAsync(string target) => places.Coordinator.MoveAsync(Table, AllBuckets, target, CancellationToken.None);
+}
