@@ -29,6 +29,10 @@ internal sealed class BucketKeys
     private IDisposable? kept;
     private bool isOver;
 
+    /// <summary>How many buckets it was made for, and how many keys it has got.</summary>
+    private readonly int bucketCount;
+    private long keyCount;
+
     /// <param name="buckets">That are going to move, in their order.</param>
     /// <param name="least">So many of them are collected in any case.</param>
     /// <param name="rows">Of the whole table, roughly.</param>
@@ -38,11 +42,15 @@ internal sealed class BucketKeys
         keys = new MsgPackWriter?[table.BucketCount + 1];
         foreach (int bucket in buckets.Distinct().Take((int)Math.Clamp(Most * (long)table.BucketCount / Math.Max(1, rows), least, table.BucketCount)))
             keys[bucket] = new MsgPackWriter(16);
+        bucketCount = Math.Max(1, Buckets.Count());
     }
 
     public SpreadTable Table => table;
 
     public IEnumerable<int> Buckets => Enumerable.Range(1, table.BucketCount).Where(bucket => keys[bucket] is not null);
+
+    /// <summary>Rows of the whole table, if its other buckets are like these.</summary>
+    public long EstimatedRows => Volatile.Read(ref keyCount) * table.BucketCount / bucketCount;
 
     /// <summary>True when keys may be missing: they have to be collected anew.</summary>
     public bool IsOver => Volatile.Read(ref isOver);
@@ -57,6 +65,7 @@ internal sealed class BucketKeys
     {
         if (keys[BucketHash.Of(row, table.KeyFields, table.BucketCount)] is not { } found)
             return;
+        Interlocked.Increment(ref keyCount);
         lock (noted)
             WriteKey(found, table, row);
     }
@@ -67,6 +76,7 @@ internal sealed class BucketKeys
     {
         if (keys[bucket] is not { } found)
             return;
+        Interlocked.Increment(ref keyCount);
         lock (noted)
             found.WriteRaw(key);
     }
@@ -87,6 +97,7 @@ internal sealed class BucketKeys
             if (!noted.Add(key.ToArray()))
                 return;
             found.WriteRaw(key.WrittenSpan);
+            Interlocked.Increment(ref keyCount);
             if (noted.Count >= MostNoted)
                 End();
         }

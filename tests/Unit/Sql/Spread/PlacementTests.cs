@@ -78,6 +78,14 @@ public sealed class PlacementTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_first_move_of_a_table_tells_how_small_it_is()
+    {
+        await PlaceAsync("owner1");
+        await places.Coordinator.MoveAsync(Table("orders"), [1], Enumerable.Range(1, 3000), "owner2", CancellationToken.None);
+        Assert.Equal(600, places.Coordinator.RowsToMove(Table("orders").SpaceId));
+    }
+
+    [Fact]
     public async Task A_join_by_any_columns_runs_at_the_replicaset()
     {
         const string Join = "select count(*) from shop.users u join shop.orders o on o.buyer = u.id";
