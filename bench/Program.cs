@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part scale|speed|transfers] [--against PROGRAM]
+// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part scale|speed|placed|transfers] [--against PROGRAM]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -48,9 +48,9 @@ if (chosen.Except(sections.Select(section => section.Name)).FirstOrDefault() is 
     return 1;
 }
 
-if (part is not (null or "scale" or "speed" or "transfers"))
+if (part is not (null or "scale" or "speed" or "placed" or "transfers"))
 {
-    Console.Error.WriteLine($"shards has no part {part}; it has: scale speed transfers");
+    Console.Error.WriteLine($"shards has no part {part}; it has: scale speed placed transfers");
     return 1;
 }
 
@@ -84,6 +84,11 @@ void RunShards(string root)
     if (part is null or "speed")
     {
         new ShardsRun(root, seconds, scale).Run();
+    }
+
+    if (part is null or "placed")
+    {
+        new PlacedMoveRun(root, seconds, scale * 100_000).RunAsync().GetAwaiter().GetResult();
     }
 
     if (part is null or "transfers")

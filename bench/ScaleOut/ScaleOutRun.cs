@@ -10,7 +10,8 @@ internal sealed class ScaleOutRun(string root, int seconds)
 {
     private const int ClientsPerReplicaset = 8, WarmSeconds = 3;
 
-    private static readonly Workload[] Workloads = [TpccTransactions.Mix, TenantWorkloads.Transaction, TenantWorkloads.Read];
+    private static readonly Workload[] Workloads =
+        [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read];
 
     /// <summary>Microseconds for each transaction on one replicaset.</summary>
     private readonly Dictionary<Workload, double> baseline = [];
@@ -50,11 +51,13 @@ internal sealed class ScaleOutRun(string root, int seconds)
             JOIN _pico_instance i ON i.replicaset_name = b.current_replicaset_name
             JOIN _pico_peer_address a ON a.raft_id = i.raft_id WHERE a.address = '{instance.IprotoAddress}'
             """))!)[..ClientsPerReplicaset]));
-        foreach (int key in keys.SelectMany(own => own))
+        foreach ((int key, int owner) in keys.SelectMany((own, owner) => own.Select(key => (key, owner))))
         {
             await home.ScalarAsync($"{TpccTables.Rows(key)}; {TenantWorkloads.Rows(key)}");
+            await home.ScalarAsync(PlacedTenants.Schema(key, $"default_{owner + 1}"));
         }
 
+        await cluster.UntilAsync("the placed tables have arrived", async () => await home.ScalarAsync(PlacedMoveRun.Pending) is 0L);
         await home.ScalarAsync("ANALYZE");
         return keys;
     }
