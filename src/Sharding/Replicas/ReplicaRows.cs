@@ -12,12 +12,12 @@ namespace Picodata.Sharding;
 public sealed class ReplicaRows(Database database, string replicaset, Func<CancellationToken, ValueTask> waitCurrent, TimeProvider time)
     : IDirectRows, IAsyncDisposable
 {
-    /// <summary>Between looks at prepared parts, and at least between two searches for settled maps.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
     private readonly ReignWork work = new();
     private volatile SettledMaps settled = SettledMaps.None;
     private int isSearching;
+
+    /// <summary>Between looks at prepared parts, and at least between two searches for settled maps.</summary>
+    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(50);
 
     private string Replicaset => replicaset;
 
@@ -72,6 +72,9 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
         /// <summary>It matters only for values of sequences, which a replica never draws.</summary>
         public long? Version => 0;
+
+        /// <summary>A replica that has lost its primary may never hear of an acknowledgement.</summary>
+        public TimeSpan? Patience => TimeSpan.FromMilliseconds(100);
 
         public bool Has(SpreadTable table, bool writes) => !writes && maps.MapOf(table.SpaceId)?.BucketCount == table.BucketCount;
 

@@ -220,7 +220,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
 
     private byte[] TraceOf(PreparedPart part) =>
 #if PLANTED_BUGS
-        PlantedBugs.LeavesNoTrace ? [] :
+        PlantedBugs.LeavesNoTrace || (PlantedBugs.MovesUnnoticed && part.MayChangeMap) ? [] :
 #endif
         part.Note.HasSiblings ? applied.Add(part.Id, part.Decider) : part.MayChangeMap ? LastMove.RowOf(part.Id) : [];
 

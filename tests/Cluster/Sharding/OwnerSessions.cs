@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -6,12 +7,19 @@ using Picodata.Storage;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>Runs direct statements and blocks on one reign of an owner, in the steps of a session. Closed before the database is.</summary>
-internal sealed class OwnerSessions(Database database, BranchService service)
+internal sealed class OwnerSessions(Database database, BranchService service, HomeWay? home)
 {
     private const int MostStatements = 64;
 
     private readonly SemaphoreSlim running = new(MostStatements);
     private readonly CancellationTokenSource closing = new();
+
+    /// <summary>A replica has a prefix of this database's log. So its rules must hold for every state of this database.</summary>
+    private readonly ReplicaRows replica = new(
+        database, home?.Replicaset ?? "", cancel => home!.Definitions.CatchUpAsync(database, cancel), Surroundings.Time)
+    {
+        Pause = TimeSpan.FromMilliseconds(1),
+    };
 
     /// <summary>True when the lease is there, with the maps of the bank's tables, and the home claims none of them.</summary>
     public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table, writes: true));
@@ -40,6 +48,11 @@ internal sealed class OwnerSessions(Database database, BranchService service)
             await (isAdmitted ? beforeView() : Task.CompletedTask);
             return isAdmitted && await TryRunAsync(ticket, body);
         });
+
+    /// <summary>The same for a read by the rules of a replica.</summary>
+    public Task<bool> TryReadStaleAsync(SpreadTable table, byte[] key, Func<Transaction, WriteResult> body) => InSessionAsync(async _ =>
+        replica.Begin() is var ticket && ticket.Admits(table, BucketHash.Of(key, [0], table.BucketCount))
+        && await TryRunAsync(ticket, body));
 
     /// <summary>The same for a statement of a block. False: the home has to take the block over.</summary>
     public Task<bool> TryStepAsync(Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default) =>
@@ -76,6 +89,8 @@ internal sealed class OwnerSessions(Database database, BranchService service)
         {
             await running.WaitAsync();
         }
+
+        await replica.DisposeAsync();
     }
 
     private async Task<bool> TryRunAsync(IDirectTicket ticket, Func<Transaction, WriteResult> body)

@@ -21,7 +21,9 @@ namespace Picodata.ClusterUnit.Sharding;
 /// </summary>
 internal sealed class SpreadBank : IAsyncDisposable
 {
-    private const int Accounts = 16, Balance = 1_000_000;
+    public const int Accounts = 16;
+
+    private const int Balance = 1_000_000;
     private const uint Table = TestOwner.Table;
     private static readonly SpreadTable Spread = new(Table, 30, [0], [0]);
 

@@ -20,6 +20,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     private readonly SpreadBulk bulk = new(bank);
     private readonly SpreadSequences sequences = new(bank);
     private readonly SpreadCopies copies = new(bank);
+    private readonly SpreadStaleReads stale = new(bank);
     private int moves;
 
     public static async Task<ChaosCounts> RunAsync(int seed, ChaosOptions options)
@@ -45,7 +46,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
         return new ChaosCounts(
             acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
-            chaos.bulk.Committed, cuts.Points, schema.Changes, chaos.sequences.Draws, chaos.copies.Reads);
+            chaos.bulk.Committed, cuts.Points, schema.Changes, chaos.sequences.Draws, chaos.copies.Reads, chaos.stale.Reads);
     }
 
     /// <summary>Before the tables are spread, a backup has no parts: the places are replayed from their first rows.</summary>
@@ -82,6 +83,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             Task.Run(() => schema.WorkAsync(own, end.Token, kill.Token)),
             .. Enumerable.Range(0, 2).Select(i => Task.Run(() => sequences.WorkAsync(own + i, setsAhead: i == 0, end.Token))),
             .. Enumerable.Range(0, 2).Select(i => Task.Run(() => copies.WorkAsync(own + i, writes: i == 0, end.Token))),
+            Task.Run(() => stale.WorkAsync(own, end.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
         try
@@ -153,10 +155,11 @@ internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, strin
 /// <param name="Backups">Restored ones.</param>
 internal readonly record struct ChaosCounts(
     int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
-    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads)
+    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads, int StaleReads)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
         a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
         a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions,
-        a.PointsInTime + b.PointsInTime, a.DefinitionChanges + b.DefinitionChanges, a.Draws + b.Draws, a.CopyReads + b.CopyReads);
+        a.PointsInTime + b.PointsInTime, a.DefinitionChanges + b.DefinitionChanges, a.Draws + b.Draws, a.CopyReads + b.CopyReads,
+        a.StaleReads + b.StaleReads);
 }

@@ -127,7 +127,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         {
             Fragments = () => Fragments, Parts = home?.Parts(Database) ?? new PartOptions(),
         };
-        Direct = new OwnerSessions(Database, service);
+        Direct = new OwnerSessions(Database, service, home);
         Network.Listen(Address, this);
     }
 

@@ -98,6 +98,9 @@ internal static class PlantedBugs
     /// <summary>An applied part leaves no trace, so a settlement takes it for one that was never prepared.</summary>
     public static bool LeavesNoTrace { get; set; }
 
+    /// <summary>The part of a move writes no row that tells a replica of it.</summary>
+    public static bool MovesUnnoticed { get; set; }
+
     /// <summary>A decider commits although a part is not prepared.</summary>
     public static bool DecidesUnprepared { get; set; }
 
