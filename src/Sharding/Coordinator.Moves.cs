@@ -22,7 +22,10 @@ public sealed partial class Coordinator
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table)
     {
         using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return Maps.Seen(transaction, table).Ranges;
+        ShardMap map = Maps.Seen(transaction, table);
+
+        // Nobody can write a table whose map names no owner. So it has to move, even if it is placed at the home.
+        return map.IsUnplaced && table.Replicaset is not null ? [(map.BucketCount, "nowhere")] : map.Ranges;
     }
 
     /// <summary>Rows of a table at all places, for the size of a move. An owner's count may be old, and too small a number would make a move too large.</summary>

@@ -47,6 +47,9 @@ public interface IDirectTicket
     /// <summary>Equal at two replicasets when the home has changed nothing in between. Null without a lease.</summary>
     long? Version { get; }
 
+    /// <summary>How long a read waits for the acknowledgement of the commits that it has seen. Null for no limit.</summary>
+    TimeSpan? Patience => null;
+
     /// <summary>False without a lease, for a table that is not spread, and for one that the home has claimed.</summary>
     bool Has(SpreadTable table, bool writes);
 

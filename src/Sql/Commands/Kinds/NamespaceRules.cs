@@ -26,7 +26,8 @@ internal sealed class DatabaseKindRules : KindRules<DatabaseDef>
         (DdlContext context, DatabaseDef past) = (target.Context, DefinitionOf(one.Past));
         DatabaseDef first = context.Catalog.Namespaces.FindDatabase(DatabaseDef.FirstOid)!;
         DatabaseDef database = past with { Oid = one.Oid, Name = one.Name, Owner = target.Rights.Owner(past.Owner), HasOthers = false };
-        database = database with { Replicaset = context.Catalog.Namespaces.FindDatabase(one.Oid)?.Replicaset ?? past.Replicaset };
+        string? placed = context.Catalog.Namespaces.FindDatabase(one.Oid)?.Replicaset;
+        database = database with { Replicaset = target.Rights.Placement(one, placed, past.Replicaset) };
         if (one.Oid == first.Oid)
         {
             context.PutDatabase(database with { HasOthers = first.HasOthers, AllowsConnections = true });
@@ -66,7 +67,8 @@ internal sealed class SchemaKindRules : KindRules<SchemaDef>
         SchemaDef past = DefinitionOf(one.Past);
         uint owner = target.Rights.Owner(past.Owner);
         SchemaDef schema = past with { Oid = one.Oid, Name = one.Name, Owner = owner, Database = target.Places.Database };
-        target.Context.PutSchema(schema with { Replicaset = target.Context.Catalog.FindSchema(one.Oid)?.Replicaset ?? past.Replicaset });
+        string? placed = target.Context.Catalog.FindSchema(one.Oid)?.Replicaset;
+        target.Context.PutSchema(schema with { Replicaset = target.Rights.Placement(one, placed, past.Replicaset) });
     }
 
     protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>

@@ -44,7 +44,7 @@ internal sealed class ObjectRestore : IDisposable
         plan.Make(staged);
         HashSet<(string, string)> older = context.Catalog.Namespaces.FindDatabase(plan.Database) is null
             ? [] : [.. Texts(context, plan).Select(Key)];
-        var rights = new RestoredRights(context, places, report, matchesIds: request.Requester is not null);
+        var rights = new RestoredRights(context, places, report, request.Requester);
         new ObjectWriter(context, places, rights, report).Write();
         new LinkedParts(context, places, rights, report).Write(plan.LostParts);
         rights.WritePrivileges();

@@ -6,8 +6,10 @@ namespace Picodata.Sql.Commands;
 /// Owners, privileges and the roles of policies. Users are matched by name. Nobody gets more rights than he had: no default privilege
 /// is applied, and the objects of a missing owner go to a new role of that name rather than to admin.
 /// </summary>
-/// <param name="matchesIds">Users are matched by id instead. <see cref="RestoreRequester"/> has checked that all owners exist.</param>
-internal sealed class RestoredRights(DdlContext context, Relocation places, RestoreReport report, bool matchesIds)
+/// <param name="requester">
+/// Of RESTORE DATABASE. Users are then matched by id instead. <see cref="RestoreRequester"/> has checked that all owners exist.
+/// </param>
+internal sealed class RestoredRights(DdlContext context, Relocation places, RestoreReport report, uint? requester)
 {
     private readonly UserCatalog present = UserCatalog.Load(context.Transaction);
     private readonly Dictionary<uint, uint> created = [];
@@ -33,6 +35,18 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         context.Audit(CatalogKind.Role, "create", "created", name);
         report.LeaveOut($"user {name}: it does not exist, so its objects belong to a new role of that name, which cannot log in");
         return created[id] = role.Id;
+    }
+
+    /// <summary>The placement of a restored database or schema. One that is filled keeps its own.</summary>
+    public string? Placement(RestoredObject one, string? existing, string? past)
+    {
+        if (existing is null && past is not null && requester is { } user && !PlacementDdl.MayPlace(context, user))
+        {
+            report.Note($"{one.Name} is not placed at {past}: that needs UPDATE on _pico_replicaset");
+            return null;
+        }
+
+        return existing ?? past;
     }
 
     /// <summary>Null for a policy all of whose roles are gone: an empty list would mean everybody.</summary>
@@ -97,6 +111,6 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
 
     private uint? Find(uint id) =>
         id < UserCatalog.FirstId ? id
-        : matchesIds ? present.Find(id)?.Id
+        : requester is not null ? present.Find(id)?.Id
         : created.TryGetValue(id, out uint role) ? role : present.Find(NameOf(id))?.Id;
 }

@@ -37,6 +37,9 @@ internal sealed class DirectAdmission
     public bool Admits(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation) => Note(
         plan.Obstacle?.Reason ?? HomeReason.OtherRows,
         running is var (outer, ticket) && plan.Keyed is { } keyed
+
+            // A replica may get new definitions after the statement's columns were described.
+            && (!ReferenceEquals(planned, outer.Planned) || plan.Catalog.Catalog.Version == outer.Plan.Catalog.Catalog.Version)
             && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
                 || ((outer.MayWrite || !keyed.Writes) && Admits(keyed, ticket, parameters, evaluation))));
 

@@ -157,9 +157,12 @@ internal sealed class DirectSession(
 
         try
         {
-            await (isDone ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
+            ValueTask acknowledged = isDone ? transaction.WaitDurableLastAsync() : default;
+            await (!acknowledged.IsCompleted && ticket.Patience is { } limit
+                ? new ValueTask(acknowledged.AsTask().WaitAsync(limit, engine.Time))
+                : acknowledged).ConfigureAwait(false);
         }
-        catch (DbException) when (!statement.MayWrite)
+        catch (Exception unknown) when (unknown is TimeoutException || (unknown is DbException && !statement.MayWrite))
         {
             isDone = false;
         }

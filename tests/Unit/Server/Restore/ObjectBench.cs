@@ -23,9 +23,9 @@ internal sealed class ObjectBench(SqlBench bench) : IAsyncDisposable
     /// <summary>All objects, in the order of their names.</summary>
     public string[] Objects => [.. bench.Engine.CatalogObjects.Select(one => one.ToString()).Order(StringComparer.Ordinal)];
 
-    public static async Task<ObjectBench> OpenAsync(string sql)
+    public static async Task<ObjectBench> OpenAsync(string sql, Func<Database, IShards>? makeShards = null)
     {
-        var opened = new ObjectBench(await SqlBench.OpenAsync());
+        var opened = new ObjectBench(await SqlBench.OpenAsync(makeShards: makeShards));
         await opened.RunAsync(sql);
         opened.Backup();
         return opened;

@@ -1,6 +1,9 @@
 using Picodata.Core;
 using Picodata.Server;
+using Picodata.Sql;
+using Picodata.Storage;
 using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
 using Xunit;
 
 namespace Picodata.Unit.Server;
@@ -40,6 +43,18 @@ public sealed class OwnerRestoreTests
     {
         await using ObjectBench cluster = await OpenAsync("", afterBackup);
         await RefusedAsync(cluster, message);
+    }
+
+    [Theory]
+    [InlineData("", "0")]
+    [InlineData("GRANT UPDATE ON _pico_replicaset TO ann", "2")]
+    public async Task A_placement_comes_back_only_for_an_owner_who_may_place(string afterBackup, string placedSchemas)
+    {
+        await using ObjectBench cluster = await OpenAsync(
+            "ALTER DATABASE shop SET REPLICASET r2; CREATE SCHEMA s AUTHORIZATION ann; ALTER SCHEMA s SET REPLICASET r3", afterBackup,
+            database => new HomeShards(database));
+        await cluster.RestoreAsync(ObjectBench.Database("shop", "twin"));
+        Assert.Equal(placedSchemas, await cluster.RunAsync("SELECT count(*) FROM _pico_placement WHERE database = 'twin'"));
     }
 
     [Fact]
@@ -101,9 +116,9 @@ public sealed class OwnerRestoreTests
         Assert.Contains(message, refused.Message);
     }
 
-    private static async Task<ObjectBench> OpenAsync(string beforeBackup, string afterBackup = "")
+    private static async Task<ObjectBench> OpenAsync(string beforeBackup, string afterBackup = "", Func<Database, IShards>? shards = null)
     {
-        ObjectBench cluster = await ObjectBench.OpenAsync("CREATE USER ann CREATEDB; CREATE USER bob");
+        ObjectBench cluster = await ObjectBench.OpenAsync("CREATE USER ann CREATEDB; CREATE USER bob", shards);
         cluster.Requester = uint.Parse(await cluster.RunAsync("SELECT id FROM _pico_user WHERE name = 'ann'"), null);
         await cluster.RunAsync("CREATE DATABASE shop OWNER ann");
         using (PgClient shop = await cluster.Bench.ConnectAsync("shop"))

@@ -40,7 +40,10 @@ internal sealed class HomeShards(Database database) : IShards
 
     public ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
 
-    public void CheckPlace(string replicaset) => throw new NotSupportedException("there is one replicaset");
+    /// <summary>Any name will do, because no row moves.</summary>
+    public void CheckPlace(string replicaset)
+    {
+    }
 
     /// <summary>Never: all statements are to go the coordinator's way.</summary>
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;

@@ -78,6 +78,22 @@ public sealed class PlacementTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_table_of_a_tier_without_replicasets_can_be_written_once_it_is_placed_at_the_home()
+    {
+        await using SpreadPlaces tiered = await SpreadPlaces.OpenAsync(1, settle: options => options with
+        {
+            Tiers = () => [new TableTier("default", 3000, true, true), new TableTier("hot", 3000, false, true)],
+        });
+        await using var client = new SqlClient(tiered.Bench.Session());
+        await client.RunAsync("create table t (id int primary key) distributed by (id) in tier hot");
+        Assert.Equal("55000", await StateOfAsync("insert into t values (1)", client));
+
+        await client.RunAsync("alter schema public set replicaset home");
+        await tiered.SpreadAsync();
+        Assert.Equal("(1)", await client.RunAsync("insert into t values (1) returning id"));
+    }
+
+    [Fact]
     public async Task The_first_move_of_a_table_tells_how_small_it_is()
     {
         await PlaceAsync("owner1");
@@ -192,8 +208,12 @@ public sealed class PlacementTests : IAsyncLifetime
     [Fact]
     public async Task A_placement_needs_the_newest_definitions()
     {
-        await admin.RunAsync("begin isolation level repeatable read");
-        Assert.Equal("0A000", await StateOfAsync("alter schema shop set replicaset owner1"));
+        await PlaceAsync("owner1");
+        await admin.RunAsync("create schema empty; alter schema empty set replicaset owner1");
+        await using var late = new SqlClient(places.Bench.Session());
+        await late.RunAsync("begin isolation level repeatable read; select 1");
+        await admin.RunAsync("alter table shop.users set schema empty");
+        Assert.Equal("0A000", await StateOfAsync("alter schema empty reset replicaset", late));
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
+using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -116,6 +117,28 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_statement_is_not_run_under_other_definitions_than_it_was_described_by()
+    {
+        await admin.RunAsync("create view v as select id from t");
+        await places.CopyGlobalAsync("owner1");
+        Assert.True(await RunsAsync("select * from v where id = 1"));
+        Assert.False(await RunsAsync("select * from v where id = 1", afterPlanning: async () =>
+        {
+            await admin.RunAsync("drop view v; create view v as select id, 'other' as word from t");
+            await places.CopyGlobalAsync("owner1");
+        }));
+    }
+
+    [Fact]
+    public async Task A_read_gives_up_when_its_rows_are_not_acknowledged()
+    {
+        Rows.SetAnswerGate(new ClosedGate());
+        Assert.False(await RunsAsync("select * from t where id = 1").WaitAsync(TimeSpan.FromSeconds(30)));
+        Rows.SetAnswerGate(null);
+        Assert.True(await RunsAsync("select * from t where id = 1"));
+    }
+
+    [Fact]
     public void A_replica_admits_no_write() => Assert.False(replica.Begin().Has(Table, writes: true));
 
     /// <summary>True when a read of bucket 1 may show its result.</summary>
@@ -125,5 +148,30 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
         return ticket.Admits(Table, 1) && await ticket.CommitAsync(transaction) is not null;
     }
 
+    /// <summary>True when the replica answers a statement.</summary>
+    private async Task<bool> RunsAsync(string sql, Func<Task>? afterPlanning = null)
+    {
+        byte[] profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+        IDirectSession session = places.Engines["owner1"].Direct.Rent(profile, block: null)!;
+        try
+        {
+            IDirectTicket ticket = replica.Begin();
+            DirectStatement statement = (await session.PlanAsync(new DirectText(sql, [])))!;
+            await (afterPlanning?.Invoke() ?? Task.CompletedTask);
+            return await session.RunAsync(statement, [], ticket, new TextOutput(places.Bench.Session()));
+        }
+        finally
+        {
+            session.GiveBack();
+        }
+    }
+
     private Task MoveAsync(string target) => places.Coordinator.MoveAsync(Table, AllBuckets, target, CancellationToken.None);
+
+    private sealed class ClosedGate : IAnswerGate
+    {
+        public bool IsOpen => false;
+
+        public ValueTask WaitOpenAsync(CancellationToken cancel) => new(new TaskCompletionSource().Task.WaitAsync(cancel));
+    }
 }

@@ -44,6 +44,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     /// <summary>The databases of the other replicasets, by their names.</summary>
     public IReadOnlyDictionary<string, Database> Owners => owners;
 
+    /// <summary>The engines of the other replicasets. Each begins with its first copy of the global rows.</summary>
+    public IReadOnlyDictionary<string, SqlEngine> Engines => engines;
+
     /// <summary>For exchanges; a place's address is its name.</summary>
     public MemoryNetwork Network { get; } = new();
 
@@ -78,7 +81,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     /// <param name="clock">Of the engine; null for one whose timers never ring.</param>
     /// <param name="leastExchanged">As <see cref="SqlEngineOptions.LeastExchanged"/>; null for the usual.</param>
     /// <param name="version">Of the home's program, as the catalog has it; null for this one's.</param>
-    public static async Task<SpreadPlaces> OpenAsync(int places, TimeProvider? clock = null, double? leastExchanged = null, string? version = null)
+    public static async Task<SpreadPlaces> OpenAsync(
+        int places, TimeProvider? clock = null, double? leastExchanged = null, string? version = null,
+        Func<SqlEngineOptions, SqlEngineOptions>? settle = null)
     {
         var owners = new Dictionary<string, Database>();
         for (int i = 1; i < places; i++)
@@ -87,7 +92,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         }
 
         var opened = new SpreadPlaces(owners);
-        opened.Bench = await SqlBench.OpenAsync(makeShards: opened.MakeCoordinator, clock: clock, settle: options => options with
+        opened.Bench = await SqlBench.OpenAsync(makeShards: opened.MakeCoordinator, clock: clock, settle: options => (settle?.Invoke(options) ?? options) with
         {
             ExchangePeers = opened.Connect(Home, () => opened.Bench.Engine),
             LeastExchanged = leastExchanged ?? options.LeastExchanged,

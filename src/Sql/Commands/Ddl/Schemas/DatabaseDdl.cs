@@ -29,7 +29,7 @@ internal static class DatabaseDdl
         context.Audit(CatalogKind.Database, "create", "created", made.Name);
         if (statement.Options.TryGetValue("replicaset", out string? replicaset))
         {
-            PlacementDdl.Place(context, made, replicaset);
+            PlacementDdl.PlaceNew(context, made, replicaset);
         }
     }
 

@@ -13,8 +13,16 @@ internal static class PlacementDdl
     public static void Place(DdlContext context, DatabaseDef database, string? replicaset)
     {
         Authorize(context, database.Name, replicaset);
+        RequireNewestCatalog(context);
         context.Visit(database.Oid);
         Prepare(context, TablesIn(context, schema => schema is { Replicaset: null, IsTemporary: false }), replicaset);
+        context.PutDatabase(database with { Replicaset = replicaset });
+    }
+
+    /// <summary>Places a database that this statement has created. It has no tables, so any snapshot will do.</summary>
+    public static void PlaceNew(DdlContext context, DatabaseDef database, string replicaset)
+    {
+        Authorize(context, database.Name, replicaset);
         context.PutDatabase(database with { Replicaset = replicaset });
     }
 
@@ -22,6 +30,7 @@ internal static class PlacementDdl
     public static void Place(DdlContext context, SchemaDef schema, string? replicaset)
     {
         Authorize(context, schema.Name, replicaset);
+        RequireNewestCatalog(context);
         Prepare(context, TablesIn(context, other => other.Oid == schema.Oid), replicaset ?? context.Catalog.Database.Replicaset);
         context.PutSchema(schema with { Replicaset = replicaset });
     }
@@ -38,15 +47,7 @@ internal static class PlacementDdl
             return;
         }
 
-        // In an older snapshot a table might lack the key that keeps its rows together.
-        if (context.Transaction.KeepsView)
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, "the placement of tables cannot be changed in REPEATABLE READ or SERIALIZABLE",
-                hint: "run the statement in READ COMMITTED");
-        }
-
-        context.LockCatalog();
+        RequireNewestCatalog(context);
         foreach (TableDef table in changed.Where(SpreadObstacle.KeepsRowsTogether)
             .Where(table => table.Replicaset is null || replicaset is null))
         {
@@ -56,16 +57,35 @@ internal static class PlacementDdl
         }
     }
 
+    /// <summary>A placement uses the memory of a replicaset, so it needs the right that changes their weights too.</summary>
+    public static bool MayPlace(DdlContext context, uint user) =>
+        AccessGate.May(context.State.Users, user, AccessCommand.Update, Topology(context));
+
+    private static AccessObject Topology(DdlContext context) =>
+        AccessObject.Of(context.Catalog.FindTableBySpace(context.State.SystemSpace(PicoSystemTables.Replicaset))!);
+
+    /// <summary>An older snapshot might lack a table of the schema, or the key that keeps a table's rows together.</summary>
+    private static void RequireNewestCatalog(DdlContext context)
+    {
+        if (context.Transaction.KeepsView)
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, "the placement of tables cannot be changed in REPEATABLE READ or SERIALIZABLE",
+                hint: "run the statement in READ COMMITTED");
+        }
+
+        context.LockCatalog();
+    }
+
     private static IEnumerable<TableDef> TablesIn(DdlContext context, Func<SchemaDef, bool> isMeant) =>
         context.Catalog.Relations.OfType<TableDef>().Where(table => isMeant(context.Catalog.SchemaOf(table)))
             .OrderBy(table => table.SpaceId);
 
-    /// <summary>A placement uses the memory of a replicaset, so it needs the right that changes their weights too.</summary>
     private static void Authorize(DdlContext context, string name, string? replicaset)
     {
-        var topology = AccessObject.Of(context.Catalog.FindTableBySpace(context.State.SystemSpace(PicoSystemTables.Replicaset))!);
-        if (!AccessGate.May(context.State.Users, context.User.Id, AccessCommand.Update, topology))
+        if (!MayPlace(context, context.User.Id))
         {
+            AccessObject topology = Topology(context);
             throw new DbException(
                 SqlStates.InsufficientPrivilege, $"permission denied to place \"{name}\"",
                 hint: $"admin can GRANT UPDATE ON {topology.Name}")
