@@ -71,15 +71,16 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
         // a wrong address or password is reported before the backup is read
         using (PgClient cluster = await ClusterSession.OpenAsync(reach, stop))
         {
-            if (parsed.GetValue(Undrop) && !await DropSearch.UntilArchivedAsync(cluster, stop))
+            // An older DROP of the same name could otherwise be taken for the last.
+            if (parsed.GetValue(Undrop) && await LiveArchive.CatchUpAsync(cluster, stop) is null)
             {
                 throw new ConfigException("nothing was restored: the archive is behind the cluster, so it may lack the last DROP. "
                     + "See `picodata status`, or name the point in time with --before-transaction instead of --undrop");
             }
         }
 
-        PointInTime point =
-            FindPoint(typed, new ClusterWish(parsed.GetValue(ClusterOption.One), Own: await ClusterSession.FindUuidAsync(reach, stop)));
+        PointInTime point = await FindPointAsync(
+            typed, new ClusterWish(parsed.GetValue(ClusterOption.One), Own: await ClusterSession.FindUuidAsync(reach, stop)));
         var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress.Report) { Keys = keys };
         using var past = new PastCatalog(restoration.LoadCatalog(point, stop));
         var request =
@@ -92,7 +93,7 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             ? TellPlan(point, await load.PlanAsync(request, past, stop)) : Tell(point, await load.RunAsync(request, past, stop));
     }
 
-    private PointInTime FindPoint(TypedObject[] typed, ClusterWish whose)
+    private async Task<PointInTime> FindPointAsync(TypedObject[] typed, ClusterWish whose)
     {
         RecoveryTarget? target = Moment(parsed, archives.Length > 0);
         var drops = new DropSearch(files, path, archives, keys, whose);
@@ -104,13 +105,21 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             target = RecoveryTarget.Before(drop.FirstLsn);
         }
 
-        PointInTime point = new PointInTimeSearch(files, path, archives, progress.Report, stop)
+        PointInTime Find(RecoveryTarget? wish) => new PointInTimeSearch(files, path, archives, progress.Report, stop)
         {
             Keys = keys,
             Verifies = !parsed.GetValue(Plan),
             AcceptsLess = parsed.GetValue(Less),
             Whose = whose,
-        }.Find(target);
+        }.Find(wish);
+
+        PointInTime point = Find(target);
+        if (target == RecoveryTarget.Newest && point.LeftOut.Count > 0 && point.Cluster == whose.Own)
+        {
+            using PgClient cluster = await ClusterSession.OpenAsync(reach, stop);
+            point = await LiveArchive.FindPresentAsync(cluster, Find, stop) ?? point;
+        }
+
         point = point with { Remarks = [.. point.Remarks.Union(drops.Damage)] };
         return parsed.GetValue(Plan) || parsed.GetValue(Less) ? point : point.RequireAll(RestoreReport.AskForLess);
     }

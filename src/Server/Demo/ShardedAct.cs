@@ -82,7 +82,7 @@ internal sealed class ShardedAct(DemoStage stage, string root, TimeSpan phase, i
         stage.Console.MarkupLineInterpolated($"  [red]{Mistake}[/]");
         await stage.StepAsync(
             "wait until both logs are archived",
-            () => UntilAsync("the logs are archived", () => DropSearch.UntilArchivedAsync(client, cancel), cancel));
+            () => UntilAsync("the logs are archived", async () => await LiveArchive.CatchUpAsync(client, cancel) is not null, cancel));
         stage.Console.MarkupLine("  [red]kill -9[/] of both");
         return tested;
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sql;
@@ -14,34 +13,10 @@ namespace Picodata.Server;
 /// <param name="path">A backup, or a directory of backups.</param>
 internal sealed class DropSearch(IFileSystem files, string path, IReadOnlyList<string> archives, BackupKeys keys, ClusterWish whose)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100), ArchivePatience = TimeSpan.FromSeconds(10);
-
     private readonly List<string> damage = [];
 
     /// <summary>What could not be read on the way. A later DROP may be hidden there.</summary>
     public IReadOnlyList<string> Damage => damage;
-
-    /// <summary>
-    /// Waits until the cluster has archived what it has committed so far, or an older DROP of the same name could be taken for the last.
-    /// Returns false when that takes too long.
-    /// </summary>
-    public static async Task<bool> UntilArchivedAsync(PgClient cluster, CancellationToken cancel)
-    {
-        // a gap without an end is a mark that is overdue
-        string behind = "SELECT count(*) FROM _pico_recovery_window WHERE (state = 'pending' OR state = 'gap' AND to_lsn IS NULL) "
-            + $"AND from_time <= '{await cluster.ScalarAsync("SELECT now()", cancel)}'";
-        for (var watch = Stopwatch.StartNew(); await cluster.ScalarAsync(behind, cancel) != "0";)
-        {
-            if (watch.Elapsed > ArchivePatience)
-            {
-                return false;
-            }
-
-            await Task.Delay(LookInterval, cancel);
-        }
-
-        return true;
-    }
 
     /// <summary>Throws <see cref="ConfigException"/> when there is none, or the objects were dropped by different transactions.</summary>
     public ArchivedChange Find(IReadOnlyList<TypedObject> typed, Action<string, long, long> progress, CancellationToken cancel)

@@ -48,6 +48,26 @@ public sealed class ShardedPointInTimeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_table_is_restored_from_the_archive_of_a_cluster_that_keeps_writing()
+    {
+        await cluster.StartAsync();
+        await cluster.Home.ScalarAsync(Fill);
+        await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 2, accounts: 50);
+        await cluster.UntilSpreadAsync("t", "account", "ledger");
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.Home.ScalarAsync("UPDATE t SET v = 2");
+        object? now = await cluster.Home.ScalarAsync("SELECT now()::text");
+        await cluster.Processes.UntilAsync("the update is archived", async () => await cluster.Home.ScalarAsync(
+            $"SELECT count(*) FROM _pico_recovery_window WHERE state = 'pending' AND from_time <= '{now}'") is 0L);
+
+        for (int copy = 0; copy < 3; copy++)
+        {
+            await Peer.PicodataAsync(0, [.. cluster.Restore, "--peer", cluster.Home.IprotoAddress, "--table", "t", "--as", $"t{copy}"]);
+            Assert.Equal("100 200", await cluster.Home.ScalarAsync($"{Total}{copy}"));
+        }
+    }
+
+    [Fact]
     public async Task The_log_finds_a_mistake_and_a_missing_archive_is_never_passed_over()
     {
         // Two of three keep the majority.
