@@ -49,7 +49,8 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": buckets span multiple nodes and are not present on the current node",
-                detail: $"rows of \"{relation.Name}\" are on another replicaset", hint: Refusals.StandbyHint);
+                detail: $"\"{relation.Name}\" is not a global table, and this instance may not have all its rows",
+                hint: Refusals.StandbyHint + "; with read_preference = any, a replica may serve its reads");
         }
     }
 

@@ -68,7 +68,8 @@ internal static class DatabaseDdl
         "tablespace" => database,
         "is_template" when !IsTrue(name, value) => database,
         "is_template" or "oid" => throw new DbException(SqlStates.FeatureNotSupported, $"{name.ToUpperInvariant()} of a database is not supported"),
-        _ => throw new DbException(SqlStates.SyntaxError, $"option \"{name}\" not recognized"),
+        _ => throw new DbException(
+            SqlStates.SyntaxError, $"option \"{name}\" not recognized", hint: name == "replicaset" ? "write SET REPLICASET" : null),
     };
 
     private static bool IsTrue(string name, string value) => value.ToLowerInvariant() switch
