@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Picodata.EndToEnd.Watching;
 using Picodata.Peers;
 using Xunit;
 
@@ -66,11 +67,17 @@ public sealed partial class ApplicationTests : IDisposable
     public async Task Applications_run_in_databases_that_are_placed_at_different_replicasets_and_change_places()
     {
         Installed("complete");
-        await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 1, ClusterProcesses.Apart(3));
+        string[] doors = [.. Enumerable.Range(0, 3).Select(_ => $"127.0.0.1:{Ports.Next()}")];
+        await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(
+            directory.Sub("c"), 1, ClusterProcesses.Apart(3).Select((plan, i) => plan with { Arguments = Scraped.Listen(doors[i]) }));
         (InstanceProcess home, InstanceProcess second, InstanceProcess third) = (cluster["i1"], cluster["i2"], cluster["i3"]);
         await RunAsync("Gitea", "begin", second, "default_2");
         await RunAsync("Redmine", "begin", third, "default_3");
         await UntilArrivedAsync("gitea default_2, redmine default_3");
+        foreach (string door in doors[1..])
+        {
+            Assert.InRange((await Scraped.FromAsync(door)).Sum("pico_sql_direct_statements_total"), 100, double.MaxValue);
+        }
 
         await home.ScalarAsync("ALTER DATABASE gitea SET REPLICASET default_3; ALTER DATABASE redmine SET REPLICASET default_2");
         await Task.WhenAll(RunAsync("Gitea", "again", second), RunAsync("Redmine", "again", third));
