@@ -9,7 +9,6 @@ using static Picodata.EndToEnd.Cluster.ScenarioCluster;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>A database at one of three replicasets of real processes (docs/operate/placement.md). The rebalancer is off.</summary>
-[Trait("speed", "slow")]
 public sealed class PlacedDatabaseTests : IAsyncLifetime
 {
     /// <summary>The users and the entries move at once, and the accounts bucket by bucket.</summary>
@@ -56,6 +55,7 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("speed", "slow")]
     public async Task Transactions_without_any_key_run_at_the_replicaset_of_their_database(int instance)
     {
         await using NpgsqlConnection client = await OpenAsync(instances[instance]);
@@ -82,6 +82,7 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_replicaset_stays_until_nothing_is_placed_at_it()
     {
         await using NpgsqlConnection admin = await Home.OpenAsync();
@@ -100,6 +101,7 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("speed", "long")]
     public async Task No_commit_is_lost_while_the_database_moves_and_its_primaries_are_killed()
     {
         var acknowledged = new ConcurrentBag<string>();
@@ -131,6 +133,7 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Every_restore_brings_back_the_rows_and_the_placement()
     {
         await Home.ScalarAsync("BACKUP");
@@ -167,6 +170,7 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
     [Theory]
     [InlineData(true, "default_2", "290 290")]
     [InlineData(false, "default_1", "300 300")]
+    [Trait("speed", "long")]
     public async Task A_lost_replicaset_is_settled_with_its_placed_tables(bool hasArchive, string heir, string counts)
     {
         await Home.ScalarAsync("BACKUP");

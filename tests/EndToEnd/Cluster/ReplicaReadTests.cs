@@ -9,7 +9,6 @@ namespace Picodata.EndToEnd.Cluster;
 /// Reads of spread tables under <c>read_preference</c> (docs/operate/sharding.md#reading-on-replicas). The home is i1 with its replica i2,
 /// and the owner is i3 with its replica i4. The instance i5 has no rows.
 /// </summary>
-[Trait("speed", "slow")]
 public sealed class ReplicaReadTests : IAsyncLifetime
 {
     private MixedCluster cluster = null!;
@@ -26,6 +25,7 @@ public sealed class ReplicaReadTests : IAsyncLifetime
     public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_preference_chooses_the_instance_that_reads()
     {
         string read = $"SELECT n FROM sample WHERE id = {ownerKey}";
@@ -57,6 +57,7 @@ public sealed class ReplicaReadTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("speed", "long")]
     public async Task No_row_is_missed_while_buckets_move_and_the_replica_dies()
     {
         using var ending = new CancellationTokenSource();
