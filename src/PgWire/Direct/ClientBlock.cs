@@ -25,6 +25,8 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     /// <summary>What the home needs to take it over.</summary>
     public BlockState State => state with { Parts = parts.ConvertAll(known => known.Part), Savepoints = savepoints, LastText = lastText };
 
+    public (Guid Id, DateTimeOffset StartedAt) Name => (state.Id, state.StartedAt);
+
     /// <summary>The owner of its newest part; null when it has none.</summary>
     public DirectOwner? LastOwner => parts.Count == 0 ? null : parts[^1].Owner;
 

@@ -14,6 +14,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     /// <summary>A cancel could as well have arrived before a shorter attempt, so the session is not told of that.</summary>
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
+    private readonly ClientActivity activity = direct.NewActivity();
     private volatile ClientBlock? block;
     private ITimer? blockLimit;
 
@@ -39,22 +40,23 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
-    /// <param name="hasBlocks">False when the session's blocks must begin at the home.</param>
-    public async ValueTask<byte[]?> RunAsync(DirectRound round, DirectText text, byte[] profile, bool hasBlocks)
+    public async ValueTask<byte[]?> RunAsync(DirectRound round, DirectText text, RestingSession session)
     {
         long began = Time.GetTimestamp();
+        activity.Begin(session.Key, text.Sql);
         DirectReply reply = await ((round.CommandOf(text), block) switch
         {
-            ({ } command, null) => new(Begin(round, command, text, profile, hasBlocks)),
+            ({ } command, null) => new(Begin(round, command, text, session)),
             ({ } command, _) => RunInBlockAsync(round, command, text),
             _ when !round.HasEnd => new(DirectReply.Left(HomeReason.Command)),
-            (_, { } open) => open.RunAsync(round.RequestOf(profile, text), Draws),
-            _ => direct.RunAsync(round.RequestOf(profile, text), Draws, block: null),
+            (_, { } open) => open.RunAsync(round.RequestOf(session.Profile, text, activity), Draws),
+            _ => direct.RunAsync(round.RequestOf(session.Profile, text, activity), Draws, block: null),
         }).ConfigureAwait(false);
         failed = reply.Answer is null ? (reply.Reason, began) : null;
         if (failed is null)
         {
             Draws.TakePending();
+            activity.End(block?.Name);
         }
 
         return reply.Answer;
@@ -75,6 +77,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
             ? null
             : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state);
         Draws.Clear();
+        activity.Clear();
         (block, failed) = (null, null);
         return news;
     }
@@ -82,16 +85,17 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     /// <summary>Rolls the open block back.</summary>
     public void Dispose()
     {
+        activity.Dispose();
         blockLimit?.Dispose();
         block?.Leave(commits: false);
         block = null;
     }
 
-    private DirectReply Begin(DirectRound round, BlockCommand command, DirectText text, byte[] profile, bool hasBlocks)
+    private DirectReply Begin(DirectRound round, BlockCommand command, DirectText text, RestingSession session)
     {
-        if (command.Verb != BlockVerb.Begin || !hasBlocks)
+        if (command.Verb != BlockVerb.Begin || !session.HasBlocks)
         {
-            return DirectReply.Left(hasBlocks ? HomeReason.Command : HomeReason.Session);
+            return DirectReply.Left(session.HasBlocks ? HomeReason.Command : HomeReason.Session);
         }
 
         if (skipped.Left > 0)
@@ -101,7 +105,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
         }
 
         var state = new BlockState(Guid.NewGuid(), Time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql };
-        block = new ClientBlock(direct, profile, state);
+        block = new ClientBlock(direct, session.Profile, state);
         blockLimit ??= Time.CreateTimer(_ => CheckBlock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
         return new DirectReply(round.AnswerOf(command));

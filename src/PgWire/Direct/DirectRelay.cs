@@ -119,7 +119,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 && (read.Parse.IsEmpty || !(DirectSessions.SendsMetadata(rest.Profile) || client.HasOwnPath))
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
-                (round, answer) = (read, await client.RunAsync(read, text, rest.Profile, rest.HasBlocks).ConfigureAwait(false));
+                var session = new RestingSession(rest.Profile, rest.HasBlocks, rest.Key);
+                (round, answer) = (read, await client.RunAsync(read, text, session).ConfigureAwait(false));
             }
 
             if (answer is null)

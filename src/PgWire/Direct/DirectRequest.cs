@@ -27,4 +27,7 @@ public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemo
 
     /// <summary>Not null: the block is to be committed (true) or rolled back, and there is no statement. A success has an empty answer.</summary>
     public bool? Commits { get; init; }
+
+    /// <summary>Is told where the statement goes. Null unless this is the client's instance.</summary>
+    internal ClientActivity? Activity { get; init; }
 }

@@ -56,7 +56,8 @@ internal readonly struct DirectRound
         }
     }
 
-    public DirectRequest RequestOf(byte[] profile, DirectText text) => new(profile, text, Binding, Describes, IsLimited);
+    public DirectRequest RequestOf(byte[] profile, DirectText text, ClientActivity activity) =>
+        new(profile, text, Binding, Describes, IsLimited) { Activity = activity };
 
     /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
     public BlockCommand? CommandOf(DirectText text) =>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
@@ -11,10 +12,19 @@ namespace Picodata.PgWire;
 public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters, ILogger logger)
 {
     private readonly ReplicaReads replicas = new(places);
+    private readonly ConcurrentDictionary<ClientActivity, bool> clients = new();
 
     internal IDirectPlaces Places => places;
 
     internal SqlCounters Counters => counters;
+
+    /// <summary>The clients of this instance whose running or last statement is direct.</summary>
+    public List<DirectActivity> Activities() => [.. clients.Select(client => client.Key.Shown).OfType<DirectActivity>()];
+
+    /// <inheritdoc cref="IDirectRows.BlockLocks"/>
+    public IReadOnlyList<BlockLock> BlockLocks() => places.OwnRows?.BlockLocks() ?? [];
+
+    internal ClientActivity NewActivity() => new(clients, places.Time);
 
     /// <summary>Runs a request here, for any instance.</summary>
     /// <param name="lost">Cancelled when nothing more can come from there.</param>
@@ -114,6 +124,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                         : HomeReason.HomeBucket);
                 }
 
+                request.Activity?.NoteOwner(owner);
                 int before = block?.StatementsAt(owner) ?? 0;
                 request = request with { Drawn = statement.Drawn, MayWrite = statement.MayWrite, Statements = before };
             }

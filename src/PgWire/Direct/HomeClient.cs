@@ -13,8 +13,11 @@ internal sealed class HomeClient : IDisposable
     private readonly DirectClient client;
     private volatile TaskCompletionSource due = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public HomeClient(ISqlSession session, DirectStatements direct) =>
+    public HomeClient(ISqlSession session, DirectStatements direct)
+    {
         (this.session, this.direct, client) = (session, direct, new DirectClient(direct) { BlockIsDue = () => due.TrySetResult() });
+        session.DirectKey = SessionNotes.NewKey();
+    }
 
     public bool InBlock => client.InBlock;
 
@@ -25,7 +28,8 @@ internal sealed class HomeClient : IDisposable
     public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(DirectRound? next) =>
         next is { } round && !client.IsDue && session.DirectProfile is { } profile
         && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
-        && await client.RunAsync(round, text, profile, hasBlocks: session.NotificationsArrive is null).ConfigureAwait(false) is { } answer
+        && await client.RunAsync(round, text, new RestingSession(profile, session.NotificationsArrive is null, session.DirectKey))
+            .ConfigureAwait(false) is { } answer
             ? (round, answer)
             : null;
 

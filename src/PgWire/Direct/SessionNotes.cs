@@ -29,7 +29,7 @@ internal sealed class SessionNotes
     private readonly byte[] cancelKey;
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
     private readonly HashSet<string> told = new(StringComparer.Ordinal);
-    private readonly long key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
+    private readonly long key = NewKey();
     private byte[]? toldProfile, toldCancelKey;
     private SessionState toldState;
 
@@ -37,11 +37,15 @@ internal sealed class SessionNotes
     public SessionNotes(ISqlSession session, byte[] cancelKey)
     {
         (this.session, this.cancelKey) = (session, cancelKey);
+        session.DirectKey = key;
         session.WatchStatements(changed);
     }
 
     /// <summary>The bytes that the session had read at its last note, when that has said that it can be resumed; else null.</summary>
     public long? ResumableAt { get; private set; }
+
+    /// <summary>Returns a value for <see cref="ISqlSession.DirectKey"/>.</summary>
+    public static long NewKey() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     /// <summary>Takes a note's body into what the other instance knows.</summary>
     /// <param name="before">Null for the first note.</param>

@@ -397,6 +397,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.Add(SequenceWire.Procedure, spread.AnswerSequenceAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(StreamServices.Direct, new DirectService(Direct).ServeAsync);
+        services.Add(DirectWorkCalls.Procedure, (_, _) => ValueTask.FromResult(DirectWorkCalls.Answer(Direct)));
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();
         backups.Serve();

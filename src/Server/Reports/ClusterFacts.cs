@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage.Files;
 
@@ -77,6 +78,9 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
 
     public IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel) =>
         new WaitingParts(here, membership).ListAsync(cancel).GetAwaiter().GetResult();
+
+    public DirectWork DirectWork(CancellationToken cancel) =>
+        DirectWorkCalls.GatherAsync(here, membership, cancel).GetAwaiter().GetResult();
 
     /// <summary>What this instance answers to others.</summary>
     public ReadOnlyMemory<byte> Answer()

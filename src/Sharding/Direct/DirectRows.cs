@@ -52,6 +52,14 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
     }
 
+    public IReadOnlyList<BlockLock> BlockLocks()
+    {
+        lock (Reign.Commits.Turn)
+        {
+            return Reign.Blocks.Locks();
+        }
+    }
+
     public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId)
     {
         await (Begin().WaitForChanges([]) ?? Task.CompletedTask).ConfigureAwait(false);

@@ -15,6 +15,9 @@ public interface IDirectRows
     /// <param name="statements">Those that its client knows of; 0 begins it.</param>
     /// <param name="lost">Cancelled when nothing more can come from its client: it is rolled back soon.</param>
     IDirectBlock? Enter(Guid id, int statements, CancellationToken lost);
+
+    /// <summary>The table locks that open blocks hold here.</summary>
+    IReadOnlyList<BlockLock> BlockLocks() => [];
 }
 
 /// <summary>A transaction of several direct statements, for one step: a statement, or its end. Disposing ends the step. Used by one thread at a time.</summary>

@@ -150,6 +150,13 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     byte[]? DirectProfile => null;
 
+    /// <summary>A random number that names the session between instances, and that no client knows. 0 until its connection sets it.</summary>
+    long DirectKey
+    {
+        get => 0;
+        set { }
+    }
+
     /// <summary>Null when there is no such prepared statement, or another session could not make the same of its text.</summary>
     StatementText? TextOf(string statementName) => null;
 

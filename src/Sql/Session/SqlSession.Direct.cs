@@ -6,6 +6,9 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public byte[]? DirectProfile => Handover.DirectProfile;
 
+    /// <inheritdoc/>
+    public long DirectKey { get; set; }
+
     private DirectHandover Handover => field ??= parts.NewHandover();
 
     /// <inheritdoc/>

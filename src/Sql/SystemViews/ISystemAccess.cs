@@ -96,6 +96,9 @@ public sealed record SessionEntry(int ProcessId, string User, string Database)
 
     /// <summary>It is another user's: only its number, user, database and application are shown.</summary>
     public bool IsHidden { get; init; }
+
+    /// <summary>Null unless its running or last statement is direct.</summary>
+    public DirectActivity? Direct { get; init; }
 }
 
 /// <summary>A row of pg_prepared_statements.</summary>
@@ -140,6 +143,9 @@ public interface ISystemAccess : ISessionCatalog
 
     /// <summary>All sessions of the instance.</summary>
     IReadOnlyCollection<SessionEntry> Sessions { get; }
+
+    /// <summary>The same sessions, with the direct statements of their clients. Blocks while other instances are asked.</summary>
+    IReadOnlyCollection<SessionEntry> Activity => Sessions;
 
     /// <summary>Of this session.</summary>
     IReadOnlyCollection<PreparedEntry> PreparedStatements { get; }

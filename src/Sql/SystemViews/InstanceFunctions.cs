@@ -43,6 +43,9 @@ public interface IClusterFacts
 
     /// <summary>The prepared parts at all replicasets that answer. Blocks while they are asked.</summary>
     IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel);
+
+    /// <summary>The direct statements and blocks at all instances that answer. Blocks while they are asked.</summary>
+    DirectWork DirectWork(CancellationToken cancel);
 }
 
 /// <summary>Picodata's system functions. Those about a member take its UUID as text, and give NULL for an unknown one.</summary>

@@ -43,7 +43,7 @@ internal static class SessionRows
 
     private static IEnumerable<Datum[]> Activity(SystemScan scan)
     {
-        foreach (SessionEntry session in scan.Session.Sessions.OrderBy(session => session.ProcessId))
+        foreach (SessionEntry session in scan.Session.Activity.OrderBy(session => session.ProcessId))
         {
             (string? address, long? port) = Split(session.RemoteAddress);
             RoleEntry? role = scan.Session.Roles.FirstOrDefault(role => role.Name == session.User);

@@ -52,6 +52,7 @@ public static class SystemCatalog
         MonitoringRows.AddTo(rows);
         InDoubtRows.AddTo(rows);
         PlacementRows.AddTo(rows);
+        DirectSessionRows.AddTo(rows);
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         PrivilegeViewRows.AddTo(rows);
@@ -65,6 +66,7 @@ public static class SystemCatalog
         Add("pg_catalog", MonitoringRows.Shape, "", rows, relations);
         Add("pg_catalog", InDoubtRows.Shape, "", rows, relations);
         Add("pg_catalog", PlacementRows.Shape, "", rows, relations);
+        Add("pg_catalog", DirectSessionRows.Shape, "", rows, relations);
         Add("information_schema", InformationSchemaShapes.Text, "information_schema.", rows, relations);
         return relations;
     }

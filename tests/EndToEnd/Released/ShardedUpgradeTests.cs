@@ -44,7 +44,7 @@ public sealed class ShardedUpgradeTests
             await cluster.Processes.StartAgainAsync(name);
             await bank.GoOnAsync(50);
             await CheckLocksAsync();
-            await InsertNumbersAsync(cluster);
+            await InsertNumbersAsync(cluster, isUpgraded: false);
         }
 
         async Task CheckLocksAsync()
@@ -63,15 +63,14 @@ public sealed class ShardedUpgradeTests
     }
 
     /// <summary>A client of the owner draws from a cached sequence. Returns true when some of its inserts were direct.</summary>
-    private static async Task<bool> InsertNumbersAsync(ArchivedCluster cluster)
+    private static async Task<bool> InsertNumbersAsync(ArchivedCluster cluster, bool isUpgraded = true)
     {
         await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
         bool isDirect = false;
         for (int i = 0; i < 20; i++)
         {
             object? id = await DirectCluster.RunAsync(client, "INSERT INTO numbered DEFAULT VALUES RETURNING id");
-            isDirect |= await cluster.Home.ScalarAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}")
-                is "SELECT lastval()";
+            isDirect |= isUpgraded && await cluster.Home.ScalarAsync(DirectCluster.WasDirect(client)) is true;
             Assert.Equal(id, await DirectCluster.RunAsync(client, "SELECT lastval()"));
         }
 

@@ -26,4 +26,6 @@ internal sealed class PrimaryPerBucket : IClusterFacts
     public string Health(MemberEntry member, CancellationToken cancel) => throw new NotSupportedException();
 
     public IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel) => [];
+
+    public Picodata.Sql.DirectWork DirectWork(CancellationToken cancel) => new();
 }

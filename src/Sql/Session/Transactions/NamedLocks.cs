@@ -31,7 +31,8 @@ internal sealed class NamedLocks
     }
 
     /// <summary>The rows of pg_locks for these locks and for the other table locks of a transaction.</summary>
-    public IEnumerable<LockEntry> Describe(CatalogSnapshot catalog, int holderId, Transaction? holder)
+    public IEnumerable<LockEntry> Describe(
+        CatalogSnapshot catalog, int holderId, IEnumerable<(uint SpaceId, TableLockMode Mode, bool IsGranted)> others)
     {
         ImmutableList<(uint Oid, string Mode, long Stamp)> named = held;
         foreach ((uint oid, string mode, _) in named)
@@ -40,7 +41,7 @@ internal sealed class NamedLocks
                 oid, holderId, string.Concat(mode.Split(' ').Select(word => char.ToUpperInvariant(word[0]) + word[1..])) + "Lock", true);
         }
 
-        foreach ((uint spaceId, TableLockMode mode, bool isGranted) in holder?.TableLocks() ?? [])
+        foreach ((uint spaceId, TableLockMode mode, bool isGranted) in others)
         {
             if (mode != TableLockMode.LocalRows && catalog.FindTableBySpace(spaceId) is { } table
                 && !named.Exists(entry => entry.Oid == table.Oid && LockModeOf(entry.Mode) == mode))

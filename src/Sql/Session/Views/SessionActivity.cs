@@ -15,7 +15,26 @@ internal sealed class SessionActivity(
     /// <summary>Storage's transaction, which holds the session's locks; null when there is none.</summary>
     public Transaction? Storage => transaction.Storage;
 
-    public SessionEntry Describe() => new(login.ProcessId, login.Name, login.Options.Database)
+    private bool IsAtRest => !work.IsRunning && !transaction.InBlock;
+
+    /// <param name="direct">What the client's instance has reported; null for nothing. It counts only while the session is at rest.</param>
+    public SessionEntry Describe(DirectActivity? direct) => direct is not { } away || !IsAtRest ? Own() : Own() with
+    {
+        TransactionStart = (away.Block?.StartedAt ?? (away.EndedAt is null ? away.StartedAt : null)) is { } began
+            ? EvaluationContext.TimestampOf(began)
+            : null,
+        QueryStart = EvaluationContext.TimestampOf(away.StartedAt),
+        StateChange = EvaluationContext.TimestampOf(away.EndedAt ?? away.StartedAt),
+        State = away.EndedAt is null ? "active" : away.Block is null ? "idle" : "idle in transaction",
+        Query = away.Query,
+        Direct = away,
+    };
+
+    /// <param name="away">The locks of the client's direct block at its owners.</param>
+    public IEnumerable<LockEntry> Locks(CatalogSnapshot catalog, IEnumerable<BlockLock> away) => namedLocks.Describe(
+        catalog, login.ProcessId, (transaction.Storage?.TableLocks() ?? []).Union(away.Select(held => (held.SpaceId, held.Mode, true))));
+
+    private SessionEntry Own() => new(login.ProcessId, login.Name, login.Options.Database)
     {
         ApplicationName = settings.Get("application_name"),
         RemoteAddress = login.Options.RemoteAddress,
@@ -29,6 +48,4 @@ internal sealed class SessionActivity(
         Query = work.LastQuery,
         IsWaiting = work.IsWaitingForLock,
     };
-
-    public IEnumerable<LockEntry> Locks(CatalogSnapshot catalog) => namedLocks.Describe(catalog, login.ProcessId, transaction.Storage);
 }

@@ -13,7 +13,7 @@ namespace Picodata.Sql;
 internal sealed class SystemAccess(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
     SessionIdentity identity, MemoryShare share, StatementRights rights, Portals portals, KeptStatements statements,
-    SettingCommands settingCommands, Lazy<SessionCommands> commands) : ISystemAccess, IObjectNames
+    SettingCommands settingCommands, Lazy<SessionCommands> commands, ClusterActivity activity) : ISystemAccess, IObjectNames
 {
     MemoryShare ISystemAccess.Memory => share;
 
@@ -65,19 +65,9 @@ internal sealed class SystemAccess(
 
     IReadOnlyCollection<SettingEntry> ISystemAccess.Settings => [.. SettingDef.Listed.Select(EntryOf)];
 
-    /// <summary>A statement may hold a password, so only its user, the members of that role and admin see it.</summary>
-    IReadOnlyCollection<SessionEntry> ISystemAccess.Sessions
-    {
-        get
-        {
-            UserCatalog users = transaction.Users;
-            uint actor = identity.ActorId;
-            return [.. engine.Sessions.All.Select(
-                session => users.HasRightsOf(actor, session.Login.UserId)
-                    ? session.Activity.Describe()
-                    : session.Activity.Describe() with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
-        }
-    }
+    IReadOnlyCollection<SessionEntry> ISystemAccess.Sessions => activity.Sessions(withDirectWork: false);
+
+    IReadOnlyCollection<SessionEntry> ISystemAccess.Activity => activity.Sessions(withDirectWork: true);
 
     IReadOnlyCollection<PreparedEntry> ISystemAccess.PreparedStatements =>
         [.. statements.Values.Where(statement => statement.Name.Length > 0).Select(statement => new PreparedEntry(
@@ -201,12 +191,7 @@ internal sealed class SystemAccess(
 
     long ISystemAccess.TransactionStamp => transaction.Stamp;
 
-    IReadOnlyCollection<LockEntry> ISystemAccess.Locks =>
-    [
-        .. engine.Sessions.All.SelectMany(session => session.Activity.Locks(transaction.Catalog.Catalog)),
-        .. engine.Named.All.SelectMany(
-            prepared => new NamedLocks().Describe(transaction.Catalog.Catalog, prepared.HolderId, prepared.Holder)),
-    ];
+    IReadOnlyCollection<LockEntry> ISystemAccess.Locks => activity.Locks();
 
     IEnumerable<int> ISystemAccess.BlockersOf(int processId)
     {

@@ -20,7 +20,6 @@ public sealed class BlockStateTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
         await cluster.Processes.UntilAsync("the home does not hear of the block", async () =>
         {
-            await RunAsync(client, "SELECT 'mark'");
             await RunAsync(client, "BEGIN");
             await RunAsync(client, "SET LOCAL statement_timeout = '30s'");
             await RunAsync(client, "SELECT set_config('app.tenant', 'one', true)");
@@ -32,7 +31,7 @@ public sealed class BlockStateTests(DirectCluster cluster)
                     + "RETURNING current_setting('statement_timeout') || ' ' || current_setting('app.tenant')"));
             await RunAsync(client, "RELEASE s");
             await RunAsync(client, "COMMIT");
-            return await cluster.AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}") is "SELECT 'mark'";
+            return await cluster.AtHomeAsync(WasDirect(client)) is true;
         });
 
         string settings = $"SELECT current_setting('statement_timeout') || ' ' || coalesce(current_setting('app.tenant', true), 'none') "

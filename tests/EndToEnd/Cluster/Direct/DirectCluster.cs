@@ -28,6 +28,10 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>The SQLSTATE of a statement that has to fail.</summary>
     public static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
 
+    /// <summary>A query for another session: whether this client's last statement was direct. After COMMIT that says it of its block.</summary>
+    public static string WasDirect(NpgsqlConnection client) =>
+        $"SELECT EXISTS (SELECT FROM _pico_direct_session WHERE pid = {client.ProcessID})";
+
     public async ValueTask InitializeAsync()
     {
         IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(door) } : plan);
@@ -78,8 +82,7 @@ public sealed class DirectCluster : IAsyncLifetime
     public async Task<(object? Value, bool IsDirect)> TellAsync(NpgsqlConnection connection, string sql)
     {
         await RunAsync(connection, "SELECT 'mark'");
-        object? value = await RunAsync(connection, sql);
-        return (value, await AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {connection.ProcessID}") is "SELECT 'mark'");
+        return (await RunAsync(connection, sql), await AtHomeAsync(WasDirect(connection)) is true);
     }
 
     /// <summary>Waits until a small table is at all replicasets. Until then a move can fail a transaction that keeps its view.</summary>

@@ -83,9 +83,8 @@ public sealed class ResumedSessionTests
         int sum = 0;
         await cluster.UntilAsync("a statement is direct", async () =>
         {
-            await RunAsync(client, "SELECT 'mark'");
             sum = (int)(await RunAsync(client, add))!;
-            return await cluster.AskAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}") is "SELECT 'mark'";
+            return await cluster.AskAsync(WasDirect(client)) is true;
         });
 
         Array.ForEach(home, cluster.Kill);

@@ -23,11 +23,11 @@ public sealed class WideBlockTests(DirectCluster cluster)
         await cluster.Processes.UntilAsync("the home does not hear of a block", async () =>
         {
             await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
-            await RunAsync(client, "SELECT 'mark'");
             await TransferAsync(client, t, Key, Other);
+            bool isDirect = await cluster.AtHomeAsync(WasDirect(client)) is true;
             runs++;
             Assert.Equal((-runs, runs), (await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"), await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Other}")));
-            return await cluster.AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}") is "SELECT 'mark'";
+            return isDirect;
         });
 
         Assert.Equal($"0 {runs}", await cluster.AtHomeAsync($"SELECT sum(n) || ' ' || max(n) FROM {t}"));

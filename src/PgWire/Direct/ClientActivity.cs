@@ -1,0 +1,49 @@
+using System.Collections.Concurrent;
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>One client's direct work, as administrators see it. The client's flow changes it, and any thread may read it.</summary>
+/// <param name="listed">Has the clients of this instance that have tried a direct statement.</param>
+internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> listed, TimeProvider time) : IDisposable
+{
+    private readonly Lock gate = new();
+    private DirectActivity? shown;
+    private bool isListed;
+
+    /// <summary>Null when the session has run the client's last statement.</summary>
+    public DirectActivity? Shown
+    {
+        get
+        {
+            lock (gate)
+            {
+                return shown;
+            }
+        }
+
+        private set
+        {
+            lock (gate)
+            {
+                shown = value;
+            }
+        }
+    }
+
+    public void Begin(long sessionKey, string sql)
+    {
+        isListed = isListed || listed.TryAdd(this, true);
+        Shown = new DirectActivity(sessionKey, sql, time.GetUtcNow()) { Block = shown?.Block, Replicaset = shown?.Replicaset };
+    }
+
+    public void NoteOwner(DirectOwner owner) => Shown = shown!.Value with { Replicaset = owner.Replicaset };
+
+    /// <param name="block">The block that is open now; null for none.</param>
+    public void End((Guid Id, DateTimeOffset StartedAt)? block) => Shown = shown!.Value with { EndedAt = time.GetUtcNow(), Block = block };
+
+    /// <summary>The session continues, and describes itself.</summary>
+    public void Clear() => Shown = null;
+
+    public void Dispose() => listed.TryRemove(this, out _);
+}

@@ -1,0 +1,7 @@
+namespace Picodata.PgWire;
+
+/// <summary>What a direct statement needs to know about its client's session.</summary>
+/// <param name="Profile">The session's <see cref="Sql.ISqlSession.DirectProfile"/>.</param>
+/// <param name="HasBlocks">False when its blocks must begin at the home.</param>
+/// <param name="Key">The session's <see cref="Sql.ISqlSession.DirectKey"/>.</param>
+internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key);

@@ -1,0 +1,121 @@
+using Picodata.Cluster;
+using Picodata.Core;
+using Picodata.PgWire;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// Gathers <see cref="DirectWork"/> from all instances. The call has no arguments. Its answer is an array of two flat arrays.
+/// A client has its session's key, text, start, end, replicaset, block and the block's start. Times are ticks, and 0 or an empty
+/// string means none. A lock has its block, space and mode.
+/// </summary>
+internal static class DirectWorkCalls
+{
+    public const string Procedure = ".proc_direct_work";
+
+    /// <summary>Characters of a statement's text, as PostgreSQL's default <c>track_activity_query_size</c> in bytes.</summary>
+    private const int LongestText = 1024;
+
+    private const int ClientFields = 7, LockFields = 3;
+
+    private static readonly ReadOnlyMemory<byte> NoArguments = new byte[] { 0x90 };
+
+    /// <summary>Asks the instances that are online. Asks nobody while no statement can be direct.</summary>
+    public static async Task<DirectWork> GatherAsync(InstanceContext here, Membership member, CancellationToken cancel)
+    {
+        ClusterModel model = member.Model;
+        var work = new DirectWork();
+        if (!model.OtherHolders.Any() || !member.AllKnow(ClusterFeature.ClusterRestores, model))
+        {
+            return work;
+        }
+
+        InstanceRow[] asked = [.. model.Instances.Values.Where(row => row.IsOnline).OrderBy(row => row.Name, StringComparer.Ordinal)];
+        ReadOnlyMemory<byte>[] answers = await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false);
+        foreach ((InstanceRow instance, ReadOnlyMemory<byte> answer) in asked.Zip(answers))
+        {
+            if (answer.IsEmpty)
+            {
+                work.Silent.Add(instance.Name);
+            }
+            else
+            {
+                Read(answer.Span, instance.Name, work);
+            }
+        }
+
+        return work;
+
+        async Task<ReadOnlyMemory<byte>> AskAsync(InstanceRow instance)
+        {
+            using TimeLimit limit = here.Time.Limit(PeerLooks.Limit, cancel);
+            try
+            {
+                return model.AddressOf(instance) is { } address
+                    ? await here.Network.CallAsync(address, Procedure, NoArguments, limit.Token).ConfigureAwait(false)
+                    : default;
+            }
+            catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
+            {
+                return default;
+            }
+        }
+    }
+
+    /// <summary>This instance's answer.</summary>
+    public static ReadOnlyMemory<byte> Answer(DirectStatements statements)
+    {
+        (List<DirectActivity> clients, IReadOnlyList<BlockLock> locks) = (statements.Activities(), statements.BlockLocks());
+        var writer = new MsgPackWriter();
+        writer.WriteArrayHead(2);
+        writer.WriteArrayHead(clients.Count * ClientFields);
+        clients.ForEach(client => Write(client, writer));
+        writer.WriteArrayHead(locks.Count * LockFields);
+        foreach (BlockLock held in locks)
+        {
+            writer.WriteBinary(held.Block.ToByteArray());
+            writer.WriteUInt64(held.SpaceId);
+            writer.WriteInt64((int)held.Mode);
+        }
+
+        return writer.WrittenMemory;
+    }
+
+    private static void Write(DirectActivity client, MsgPackWriter writer)
+    {
+        string text = client.Query;
+        writer.WriteInt64(client.SessionKey);
+        writer.WriteString(text.Length <= LongestText ? text : text[..(LongestText - (char.IsLowSurrogate(text[LongestText]) ? 1 : 0))]);
+        writer.WriteInt64(client.StartedAt.UtcTicks);
+        writer.WriteInt64(client.EndedAt?.UtcTicks ?? 0);
+        writer.WriteString(client.Replicaset ?? "");
+        writer.WriteBinary((client.Block?.Id ?? Guid.Empty).ToByteArray());
+        writer.WriteInt64(client.Block?.StartedAt.UtcTicks ?? 0);
+    }
+
+    private static void Read(ReadOnlySpan<byte> answer, string instance, DirectWork work)
+    {
+        var reader = new MsgPackReader(answer);
+        reader.ReadArrayHead();
+        for (int left = reader.ReadArrayHead() / ClientFields; left > 0; left--)
+        {
+            work.Clients.Add(new DirectActivity(reader.ReadInt64(), reader.ReadString(), TimeOf(reader.ReadInt64())!.Value)
+            {
+                Instance = instance,
+                EndedAt = TimeOf(reader.ReadInt64()),
+                Replicaset = reader.ReadString() is { Length: > 0 } replicaset ? replicaset : null,
+                Block = (new Guid(reader.ReadBinary()), TimeOf(reader.ReadInt64())) is (var id, { } startedAt) ? (id, startedAt) : null,
+            });
+        }
+
+        for (int left = reader.ReadArrayHead() / LockFields; left > 0; left--)
+        {
+            work.Locks.Add(new BlockLock(new Guid(reader.ReadBinary()), reader.ReadUInt32(), (TableLockMode)reader.ReadInt64()));
+        }
+    }
+
+    private static DateTimeOffset? TimeOf(long ticks) => ticks == 0 ? null : new DateTimeOffset(ticks, TimeSpan.Zero);
+}

@@ -1,0 +1,34 @@
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>What instances do for clients whose sessions are at rest (docs/internals/direct.md#what-administrators-see).</summary>
+public sealed record DirectWork
+{
+    public List<DirectActivity> Clients { get; } = [];
+
+    public List<BlockLock> Locks { get; } = [];
+
+    /// <summary>The names of the instances that have not answered.</summary>
+    public List<string> Silent { get; } = [];
+}
+
+/// <summary>A client's running or last direct statement. The times are by the clock of the client's instance.</summary>
+/// <param name="SessionKey">The session's <see cref="ISqlSession.DirectKey"/>.</param>
+public readonly record struct DirectActivity(long SessionKey, string Query, DateTimeOffset StartedAt)
+{
+    /// <summary>Null while it runs.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>The client's open block; null for none.</summary>
+    public (Guid Id, DateTimeOffset StartedAt)? Block { get; init; }
+
+    /// <summary>The client's instance.</summary>
+    public string? Instance { get; init; }
+
+    /// <summary>Where the last statement that needed rows was sent; null before the first one.</summary>
+    public string? Replicaset { get; init; }
+}
+
+/// <summary>A table lock that a direct block holds at an owner.</summary>
+public readonly record struct BlockLock(Guid Block, uint SpaceId, TableLockMode Mode);

@@ -1,0 +1,120 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>pg_stat_activity and pg_locks show the work that a client does without its session.</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectActivityTests(DirectCluster cluster)
+{
+    private long Key => cluster.Keys[0];
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task The_last_statement_is_shown_with_its_times_and_places(string instance)
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT statement_timestamp() FROM {t} WHERE id = {Key}";
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await cluster.UntilDirectAsync(client, read);
+
+        Assert.Equal(
+            $"idle, {read}, {instance}, default_2, t",
+            await ShownAsync(client, "state, query, instance, replicaset, xact_start IS NULL AND state_change > query_start"));
+
+        await RunAsync(client, "SELECT 'at home'");
+        Assert.Equal("idle, SELECT 'at home'", await ShownAsync(client, "state, query, instance"));
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_running_statement_is_active(string instance)
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT count(*) FROM {t}, generate_series(1, 20000) WHERE id = {Key}";
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        bool isSeen = false;
+        Task reading = Task.Run(async () =>
+        {
+            while (!Volatile.Read(ref isSeen))
+            {
+                await RunAsync(client, read);
+            }
+        });
+
+        try
+        {
+            await cluster.Processes.UntilAsync("the statement is seen while it runs", async () =>
+                await ShownAsync(client, "state, query, replicaset, xact_start = query_start") == $"active, {read}, default_2, t");
+        }
+        finally
+        {
+            Volatile.Write(ref isSeen, true);
+            await reading;
+        }
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task An_open_block_is_shown_with_its_start_and_its_locks_at_all_owners(string instance)
+    {
+        (string first, string second) = (await cluster.TableAsync(), await cluster.TableAsync());
+        string insert = $"INSERT INTO {second} VALUES ({cluster.OtherKeys[0]}) RETURNING now()::text";
+        const string locks = "(SELECT string_agg(relation::regclass::text, ' ' ORDER BY relation) FROM pg_locks l "
+            + "WHERE l.pid = a.pid AND mode = 'RowExclusiveLock' AND granted)";
+
+        // The home takes an idle block over after 100 ms, so a look may come too late.
+        await cluster.Processes.UntilAsync("the block is seen before it is handed over", async () =>
+        {
+            await using NpgsqlConnection client = await cluster.BeginAsync(first, at: instance);
+            object? now = await RunAsync(client, insert);
+            string shown = await ShownAsync(client, $"state, query, xact_start, instance, {locks}");
+            await RunAsync(client, "ROLLBACK");
+            Assert.Equal("idle, ROLLBACK, t", await ShownAsync(client, $"state, query, xact_start IS NULL, {locks}"));
+            return shown == $"idle in transaction, {insert}, {now}, {instance}, {first} {second}";
+        });
+    }
+
+    [Fact]
+    public async Task Another_user_sees_neither_the_statement_nor_its_places()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE USER watcher_{t} WITH PASSWORD 'Passw0rd'");
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await using var watcher = new NpgsqlConnection(
+            $"{cluster.Processes["i1"].ConnectionString};Username=watcher_{t};Password=Passw0rd");
+        await watcher.OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {t} WHERE id = {Key}");
+
+        Assert.Equal("<insufficient privilege>", await RunAsync(watcher, QueryFor(client, "query, state, query_start, instance")));
+    }
+
+    [Fact]
+    public async Task An_instance_that_does_not_answer_is_named_in_a_warning()
+    {
+        using var directory = new TempDirectory();
+        await using ClusterProcesses own = await ClusterProcesses.StartTwoReplicasetsAsync(directory.Sub("c"));
+        await using NpgsqlConnection watcher = await own["i1"].OpenAsync();
+        var warnings = new List<string>();
+        watcher.Notice += (_, told) => warnings.Add($"{told.Notice.Severity} {told.Notice.MessageText}");
+
+        await own["i2"].PauseAsync();
+        object? seen = await RunAsync(
+            watcher, "SELECT count(*) FROM pg_stat_activity LEFT JOIN pg_locks USING (pid) WHERE pid = pg_backend_pid()");
+        await own["i2"].ResumeAsync();
+
+        Assert.Equal(1L, seen);
+        Assert.Equal(["WARNING direct statements may be missing from the result: no answer from i2"], warnings);
+    }
+
+    private static string QueryFor(NpgsqlConnection client, string columns) =>
+        $"SELECT concat_ws(', ', {columns}) FROM pg_stat_activity a LEFT JOIN _pico_direct_session USING (pid) "
+            + $"WHERE pid = {client.ProcessID}";
+
+    private async Task<string> ShownAsync(NpgsqlConnection client, string columns) =>
+        (string)(await cluster.AtHomeAsync(QueryFor(client, columns)))!;
+}
