@@ -47,7 +47,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private bool _skipping;
     private bool _sessionKnows;
 
-    /// <summary>Nothing but Parse has come since a ReadyForQuery outside of a transaction.</summary>
+    /// <summary>Nothing but Parse and Describe has come since a ReadyForQuery outside of a transaction.</summary>
     private bool _isAtRest;
 
     /// <summary>Null where all statements run in the session.</summary>
@@ -91,7 +91,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
             _sessionKnows = false;
             await (_isAtRest && Direct is not null ? Direct.PrepareForAsync(type) : default).ConfigureAwait(false);
-            _isAtRest &= type == (byte)'P' && session.Status == TransactionStatus.Idle;
+            _isAtRest &= HomeClient.RunsNothing(type) && session.Status == TransactionStatus.Idle;
             wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
             {
@@ -111,7 +111,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
             catch (Exception error) when (error is not (FatalException or ClientLostException))
             {
-                // An error of Parse fails a direct block too.
+                // An error of Parse or Describe fails a direct block too.
                 _sessionKnows &= Direct is not { InBlock: true };
                 await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
                 Report(error, type);

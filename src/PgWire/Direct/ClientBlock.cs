@@ -45,8 +45,15 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     public bool HasOwnPath => state.Settings.Any(setting => setting.Name == "search_path");
 
     /// <summary>After a reply without an answer, the home has to take the block over, and run the statement.</summary>
-    public ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws) =>
-        direct.RunAsync(request with { Block = state }, draws, this);
+    public ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws)
+    {
+        if (request.OnlyDescribes)
+        {
+            NoteStep(request.Text.Sql, []);
+        }
+
+        return direct.RunAsync(request with { Block = state }, draws, this);
+    }
 
     /// <summary>Runs SAVEPOINT, RELEASE or SET LOCAL. Returns false when the home has to take the block over, and run it.</summary>
     public bool TryRun(BlockCommand command, string text)

@@ -22,7 +22,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     private (int Left, int Next) skipped;
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
-    private (HomeReason Reason, long At)? failed;
+    private (HomeReason? Reason, long At)? failed;
 
     /// <summary>Called on a timer's thread when the open block has been idle or open for too long.</summary>
     public Action? BlockIsDue { get; set; }
@@ -39,8 +39,8 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
 
     private TimeProvider Time => direct.Places.Time;
 
-    /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
-    public async ValueTask<byte[]?> RunAsync(DirectRound round, DirectText text, RestingSession session)
+    /// <summary>The answer lacks ReadyForQuery. Without an answer, the caller takes the news, and the session runs the round.</summary>
+    public async ValueTask<DirectReply> RunAsync(DirectRound round, DirectText text, RestingSession session)
     {
         long began = Time.GetTimestamp();
         activity.Begin(session.Key, text.Sql);
@@ -52,14 +52,16 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
             (_, { } open) => open.RunAsync(round.RequestOf(session.Profile, text, activity), Draws),
             _ => direct.RunAsync(round.RequestOf(session.Profile, text, activity), Draws, block: null),
         }).ConfigureAwait(false);
-        failed = reply.Answer is null ? (reply.Reason, began) : null;
+
+        // Outside of a block a description is no transaction, so it is not counted.
+        failed = reply.Answer is null ? (round.OnlyDescribes && !InBlock ? null : reply.Reason, began) : null;
         if (failed is null)
         {
             Draws.TakePending();
             activity.End(block?.Name);
         }
 
-        return reply.Answer;
+        return reply;
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -67,7 +69,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     public SessionNews? TakeNews(HomeReason? reason)
     {
         (BlockState? state, TimeSpan attempt) = (block?.State, failed is var (_, at) ? Time.GetElapsedTime(at) : default);
-        if ((failed?.Reason ?? reason) is { } counted)
+        if ((failed is null ? reason : failed.Value.Reason) is { } counted)
         {
             direct.Counters.Count(counted);
         }

@@ -26,7 +26,7 @@ internal sealed partial class DirectRelay
         }
 
         await stepping.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-        if (owed is not null)
+        if (unnamed is not null)
         {
             next.Messages.Statements.Remove("");
         }

@@ -11,13 +11,11 @@ namespace Picodata.PgWire;
 ///
 /// 1. A statement is tried only while the session is at rest: its last note says that it has read all that was passed on.
 /// 2. The client is written to in turns, and a turn ends between two messages.
-/// 3. The home does not hear of a direct round. What that did to the unnamed statement is done there by a round of its own, in front of the next bytes.
+/// 3. The home does not hear of a direct round. What that did to the unnamed statement is part of the next news.
 /// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it, or sends anything.
 /// </summary>
 internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct)
 {
-    private static readonly byte[] CloseUnnamed = [(byte)'C', 0, 0, 0, 6, (byte)'S', 0];
-    private static readonly byte[] Sync = [(byte)'S', 0, 0, 0, 4];
     private static readonly byte[] ParseComplete = [(byte)'1', 0, 0, 0, 4];
     private static readonly byte[] Ready = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.Idle];
     private static readonly byte[] ReadyInBlock = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.InTransaction];
@@ -27,8 +25,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     private readonly DirectClient client = new(direct);
     private volatile HomeLine home = new(upstream, toClient);
 
-    /// <summary>The round that the home is owed, or null.</summary>
-    private byte[]? owed;
+    /// <summary>Null while the session knows the unnamed statement.</summary>
+    private UnnamedStatement? unnamed;
 
     /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
     public bool MayEndWithError => home.Messages.MayEndWithError;
@@ -110,20 +108,15 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
-        DirectRound round = default;
-        byte[]? answer = null, ready;
+        DirectRound round;
+        byte[] answer, ready;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
-                && (read.Parse.IsEmpty || !(DirectSessions.SendsMetadata(rest.Profile) || client.HasOwnPath))
-                && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
-            {
-                var session = new RestingSession(rest.Profile, rest.HasBlocks, rest.Key);
-                (round, answer) = (read, await client.RunAsync(read, text, session).ConfigureAwait(false));
-            }
-
-            if (answer is null)
+            if (home.Rest is not { Profile: { } profile } rest || !direct.Places.IsSpread || DirectRound.Read(buffer, names) is not { } read
+                || TextOf(round = read, profile) is not { } text
+                || await client.RunAsync(round, text, new RestingSession(profile, rest.HasBlocks, rest.Key)).ConfigureAwait(false)
+                    is not { Answer: not null } reply)
             {
                 return 0;
             }
@@ -131,9 +124,10 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
             if (round.Text is not null)
             {
                 home.Messages.Statements.Remove("");
-                owed = [.. CloseUnnamed, .. round.Parse.Span, .. Sync];
+                unnamed = new UnnamedStatement(!round.HasParse ? null : round.OnlyDescribes ? text with { Shape = reply.Shape } : text);
             }
 
+            answer = reply.Answer;
             ready = !round.HasEnd ? [] : client.InBlock ? ReadyInBlock : Ready;
         }
         finally
@@ -142,13 +136,23 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         }
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
-        toClient.Write(round.Parse.IsEmpty ? [] : ParseComplete);
+        toClient.Write(round.HasParse ? ParseComplete : []);
         toClient.Write(answer);
         toClient.Write(ready);
         await (round.HasEnd ? toClient.FlushAsync(cancel) : default).ConfigureAwait(false);
         turn.Release();
         return round.Length;
     }
+
+    /// <summary>Null when the session has to get the round. A statement is bound here only if its client was told its types.</summary>
+    private DirectText? TextOf(DirectRound round, byte[] profile) => round switch
+    {
+        { HasParse: true } when DirectSessions.SendsMetadata(profile) || client.HasOwnPath => null,
+        { OnlyDescribes: true } when DirectSessions.InvalidatesStatements(profile) => null,
+        { Text: { } text } => text,
+        { StatementName: "" } when unnamed?.Text is { Shape: not 0 } described => described,
+        _ => home.Messages.Statements.GetValueOrDefault(round.StatementName)?.Direct,
+    };
 
     private async Task HandOverOldAsync()
     {
@@ -199,16 +203,18 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <param name="reason">As for <see cref="DirectClient.TakeNews"/>.</param>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, HomeReason? reason, CancellationToken cancel)
     {
-        // The owed round goes in front of a block: an error that nobody is told of must not fail it.
-        byte[] round = client.InBlock || !EndsUnnamed(bytes.Span) ? owed ?? [] : [];
-        byte[] note = home.Rest is { } rest && client.TakeNews(reason) is { } news ? RelayNotes.Write(rest, news) : [];
-        if (round.Length > 0)
+        if (home.Rest is { } rest)
         {
-            home.Messages.DropAnswer();
+            SessionNews? news = client.TakeNews(reason);
+            if (unnamed is { } missed)
+            {
+                news = (news ?? SessionNews.None) with { Unnamed = EndsUnnamed(bytes.Span) ? new UnnamedStatement(null) : missed };
+            }
+
+            bytes = news is null ? bytes : (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span];
+            unnamed = null;
         }
 
-        bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
-        owed = null;
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }
 

@@ -21,5 +21,8 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>The block has written or locked rows at this owner.</summary>
     public bool HasWritten { get; init; }
 
+    /// <summary>The <see cref="DirectText.Shape"/> that a description has told the client; 0 for other answers.</summary>
+    public ulong Shape { get; init; }
+
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 }

@@ -10,6 +10,9 @@ namespace Picodata.PgWire;
 /// <param name="IsLimited">Execute has named a number of rows: a statement that gives rows may have to be suspended, and is no direct one.</param>
 public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited)
 {
+    /// <inheritdoc cref="DirectRound.OnlyDescribes"/>
+    public bool OnlyDescribes { get; init; }
+
     /// <inheritdoc cref="DirectStatement.Drawn"/>
     public DrawnValue? Drawn { get; init; }
 

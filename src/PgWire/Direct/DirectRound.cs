@@ -7,7 +7,8 @@ namespace Picodata.PgWire;
 
 /// <summary>
 /// A client's messages that make one statement: a Query; or Bind, Execute and Sync of the unnamed portal, perhaps with Parse of the
-/// unnamed statement in front and Describe between. Some drivers send BEGIN without a Sync. Its memory is the caller's.
+/// unnamed statement in front and Describe between. Some drivers send BEGIN without a Sync. Others first ask for the
+/// unnamed statement's types, in a round of Parse, Describe and Sync. Its memory is the caller's.
 /// </summary>
 internal readonly struct DirectRound
 {
@@ -22,8 +23,10 @@ internal readonly struct DirectRound
     /// <summary>False when other messages follow in place of its Sync.</summary>
     public bool HasEnd { get; private init; }
 
-    /// <summary>Its Parse message with the head; empty when it has none.</summary>
-    public ReadOnlyMemory<byte> Parse { get; private init; }
+    public bool HasParse => Text?.ParameterOids is not null;
+
+    /// <summary>True when it asks for the statement's types, and runs nothing.</summary>
+    public bool OnlyDescribes { get; private init; }
 
     /// <summary>The text that came with it; null when it binds a statement that was prepared before.</summary>
     public DirectText? Text { get; private init; }
@@ -57,7 +60,7 @@ internal readonly struct DirectRound
     }
 
     public DirectRequest RequestOf(byte[] profile, DirectText text, ClientActivity activity) =>
-        new(profile, text, Binding, Describes, IsLimited) { Activity = activity };
+        new(profile, text, Binding, Describes, IsLimited) { OnlyDescribes = OnlyDescribes, Activity = activity };
 
     /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
     public BlockCommand? CommandOf(DirectText text) =>
@@ -99,6 +102,18 @@ internal readonly struct DirectRound
         }
 
         ReadOnlyMemory<byte>? parse = Take(ref rest, 'P'), bind = Take(ref rest, 'B'), describe = Take(ref rest, 'D'), execute = Take(ref rest, 'E');
+        if (parse is { Span: [0, ..] } && (bind, execute) is (null, null) && describe is { Span: [(byte)'S', 0] })
+        {
+            return Take(ref rest, 'S') is not { IsEmpty: true } ? null : new DirectRound
+            {
+                Length = all.Length - rest.Length,
+                HasEnd = true,
+                Text = TextOf(parse.Value.Span[1..]),
+                StatementName = "",
+                OnlyDescribes = true,
+            };
+        }
+
         bool hasEnd = rest.Span is not [(byte)'P' or (byte)'B', ..];
         if ((hasEnd && Take(ref rest, 'S') is not { IsEmpty: true }) || bind is not { Span: [0, ..] } || execute is not { Span: [0, _, _, _, _] }
             || describe is not (null or { Span: [(byte)'P', 0] }) || (parse is not null && (parse is not { Span: [0, ..] } || bind is not { Span: [0, 0, ..] })))
@@ -111,7 +126,6 @@ internal readonly struct DirectRound
         {
             Length = all.Length - rest.Length,
             HasEnd = hasEnd,
-            Parse = parse is null ? default : all[..(HeadBytes + parse.Value.Length)],
             Text = parse is null ? null : TextOf(parse.Value.Span[1..]),
             StatementName = names.Get(name),
             Binding = bind.Value[(name.Length + 2)..],

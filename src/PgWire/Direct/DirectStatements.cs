@@ -12,6 +12,7 @@ namespace Picodata.PgWire;
 public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters, ILogger logger)
 {
     private readonly ReplicaReads replicas = new(places);
+    private readonly DirectDescriptions descriptions = new(places);
     private readonly ConcurrentDictionary<ClientActivity, bool> clients = new();
 
     internal IDirectPlaces Places => places;
@@ -31,6 +32,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) => ReplyAsync(
         request,
         request.Commits is not null ? EndHereAsync(request, lost)
+        : request.OnlyDescribes ? descriptions.RunAsync(request, forwards: false)
         : places.OwnRows is null && ReplicaReads.MayTake(request) ? replicas.RunAsync(request, isChosen: true)
         : RunAsync(request, draws: null, block: null, lost));
 
@@ -39,6 +41,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     internal ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws, ClientBlock? block) =>
         !draws.HasRoom ? new(DirectReply.Left(HomeReason.Session))
+        : request.OnlyDescribes ? ReplyAsync(request, descriptions.RunAsync(request, forwards: true))
         : ReplyAsync(request, ReplicaReads.MayTake(request) ? ReadAsync(request, draws) : RunAsync(request, draws, block, default));
 
     /// <summary>Ends one part of a block, for a client of this instance.</summary>
@@ -60,7 +63,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
     }
 
-    /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
+    /// <summary>Only what may have committed gives an error. A description or a block's statement is left to the home.</summary>
     private async ValueTask<DirectReply> ReplyAsync(DirectRequest request, ValueTask<DirectReply> running)
     {
         DbException error;
@@ -78,7 +81,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             error = new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
         }
 
-        if (request is { Block: not null, Commits: null })
+        if (request is { Block: not null, Commits: null } or { OnlyDescribes: true })
         {
             return default;
         }

@@ -29,12 +29,15 @@ internal sealed class HomeClient : IDisposable
         next is { } round && !client.IsDue && session.DirectProfile is { } profile
         && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
         && await client.RunAsync(round, text, new RestingSession(profile, session.NotificationsArrive is null, session.DirectKey))
-            .ConfigureAwait(false) is { } answer
+            .ConfigureAwait(false) is { Answer: { } answer }
             ? (round, answer)
             : null;
 
-    /// <summary>Call this before the resting session gets a message. A Parse needs no news, unless the block has its own path.</summary>
-    public ValueTask PrepareForAsync(byte type) => type == (byte)'P' && !client.HasOwnPath ? default : TellAsync(
+    /// <summary>True for the messages that prepare and describe a statement. They leave the session at rest.</summary>
+    public static bool RunsNothing(byte type) => type is (byte)'P' or (byte)'D' or (byte)'S';
+
+    /// <summary>Call this before the resting session gets a message. One that runs nothing needs only a block's own path.</summary>
+    public ValueTask PrepareForAsync(byte type) => RunsNothing(type) && !client.HasOwnPath ? default : TellAsync(
         type is not ((byte)'Q' or (byte)'B') || !IsSpread ? null
         : client.IsDue ? HomeReason.Idle
         : session.DirectProfile is null ? HomeReason.Session

@@ -17,9 +17,6 @@ internal sealed class HomeMessages(PipeWriter toClient)
     private readonly byte[] head = new byte[HeadBytes];
     private volatile SessionRest? lastRest;
 
-    /// <summary>An answer that is not for the client has not ended yet.</summary>
-    private volatile bool dropsAnswer;
-
     /// <summary>The present message is for the client.</summary>
     private bool isForClient;
 
@@ -41,9 +38,6 @@ internal sealed class HomeMessages(PipeWriter toClient)
 
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
     public bool MayEndWithError => !(isForClient && rest > 0) && !isError;
-
-    /// <summary>The client does not get the answer to the next round.</summary>
-    public void DropAnswer() => dropsAnswer = true;
 
     public void Sort(ReadOnlySpan<byte> bytes)
     {
@@ -73,15 +67,11 @@ internal sealed class HomeMessages(PipeWriter toClient)
         }
 
         rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
-        isForClient = head[0] != SessionNotes.Type && (!dropsAnswer || head[0] is (byte)'A' or (byte)'S');
+        isForClient = head[0] != SessionNotes.Type;
         isError = head[0] == (byte)'E';
         if (isForClient)
         {
             toClient.Write(head);
-        }
-        else if (head[0] == (byte)'Z')
-        {
-            dropsAnswer = false;
         }
     }
 
@@ -92,7 +82,7 @@ internal sealed class HomeMessages(PipeWriter toClient)
         {
             toClient.Write(piece);
         }
-        else if (head[0] == SessionNotes.Type)
+        else
         {
             note.Write(piece);
             if (rest == 0)

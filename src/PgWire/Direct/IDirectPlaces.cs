@@ -28,6 +28,9 @@ public interface IDirectPlaces
     /// <summary>The primary of this instance's replicaset. Null when that is the home, or has no primary.</summary>
     DirectOwner? Nearest { get; }
 
+    /// <summary>The primary of some replicaset with rows, other than the home. Null when there is none.</summary>
+    DirectOwner? AnyOwner { get; }
+
     /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
     DirectOwner? OwnerOf(string tier, int bucket);
 

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -10,8 +11,23 @@ namespace Picodata.PgWire;
 internal sealed record SessionNews(
     IReadOnlyList<(uint SequenceOid, long Value)> Taken, IReadOnlyList<DrawnValue> Pending, TimeSpan Attempt, BlockState? Block)
 {
+    public static readonly SessionNews None = new([], [], TimeSpan.Zero, null);
+
+    /// <summary>Null when no direct round has replaced or ended the unnamed statement.</summary>
+    public UnnamedStatement? Unnamed { get; init; }
+
     public async ValueTask TellAsync(ISqlSession session)
     {
+        if (Unnamed is { Text: { } text })
+        {
+            await PoolThread.Reach;
+            session.ReplaceUnnamed(text);
+        }
+        else if (Unnamed is not null)
+        {
+            session.CloseStatement("");
+        }
+
         session.NoteAttempt(Attempt);
         await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
 
@@ -19,3 +35,7 @@ internal sealed record SessionNews(
         session.NoteDraws(Taken, Pending);
     }
 }
+
+/// <summary>The unnamed statement that direct rounds have left.</summary>
+/// <param name="Text">Null when there is none.</param>
+internal readonly record struct UnnamedStatement(DirectText? Text);

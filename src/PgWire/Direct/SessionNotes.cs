@@ -75,18 +75,24 @@ internal sealed class SessionNotes
     }
 
     /// <summary>Reads to the 0 that ends them.</summary>
-    public static void ReadStatements(ref MessageParser message, Dictionary<string, StatementText> statements)
+    public static void ReadStatements(ref MessageParser message, Dictionary<string, StatementText> statements) =>
+        ReadStatements(ref message, (name, statement) =>
+        {
+            statements.Remove(name);
+            if (statement is not null)
+            {
+                statements.Add(name, statement);
+            }
+        });
+
+    /// <param name="take">Gets each name, and null for a statement that is gone.</param>
+    public static void ReadStatements(ref MessageParser message, Action<string, StatementText?> take)
     {
         for (byte kind; (kind = message.Byte()) != NoMore;)
         {
-            if (kind == Gone)
-            {
-                statements.Remove(message.CString());
-            }
-            else
-            {
-                statements[message.CString()] = new StatementText(new DirectText(message.CString(), message.ParameterOids(), (ulong)message.Int64()), kind == Direct);
-            }
+            take(message.CString(), kind == Gone
+                ? null
+                : new StatementText(new DirectText(message.CString(), message.ParameterOids(), (ulong)message.Int64()), kind == Direct));
         }
     }
 

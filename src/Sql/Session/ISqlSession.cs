@@ -150,7 +150,7 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     byte[]? DirectProfile => null;
 
-    /// <summary>A random number that names the session between instances, and that no client knows. 0 until its connection sets it.</summary>
+    /// <summary>A random number that names the session between instances. No client knows it. The connection sets it.</summary>
     long DirectKey
     {
         get => 0;
@@ -174,6 +174,12 @@ public interface ISqlSession : IAsyncDisposable
     /// Only where there is a <see cref="DirectProfile"/>.
     /// </summary>
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
+
+    /// <summary>
+    /// Prepares the unnamed statement that the client has parsed at another instance. If that fails, or gives another shape than the client
+    /// was told, the statement's next use raises the error.
+    /// </summary>
+    void ReplaceUnnamed(DirectText text) => CloseStatement("");
 
     /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
     /// <param name="pending">The values for its next statement.</param>

@@ -39,8 +39,8 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     /// <summary>The <see cref="DefinitionStamp"/> that Bind requires; 0 without <c>pico_stmt_invalidation</c>.</summary>
     public uint Definitions { get; set; }
 
-    /// <summary>A resumed session found it invalidated. It has no plan, and can only be closed.</summary>
-    public bool IsInvalidated { get; init; }
+    /// <summary>Not null when it was parsed elsewhere, and cannot be the same here. It has no plan, and each use raises this.</summary>
+    public DbException? Failure { get; init; }
 
     public bool IsFromSql { get; init; }
 

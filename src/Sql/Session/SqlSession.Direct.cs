@@ -19,6 +19,9 @@ public sealed partial class SqlSession
         Handover.NoteDraws(taken, pending);
 
     /// <inheritdoc/>
+    public void ReplaceUnnamed(DirectText text) => Handover.ReplaceUnnamed(text);
+
+    /// <inheritdoc/>
     public void NoteAttempt(TimeSpan length) => work.NoteAttempt(length);
 
     /// <inheritdoc/>

@@ -76,7 +76,9 @@ public sealed partial class ApplicationTests : IDisposable
         await UntilArrivedAsync("gitea default_2, redmine default_3");
         foreach (string door in doors[1..])
         {
-            Assert.InRange((await Scraped.FromAsync(door)).Sum("pico_sql_direct_statements_total"), 100, double.MaxValue);
+            Scraped counts = await Scraped.FromAsync(door);
+            Assert.InRange(counts.Sum("pico_sql_direct_statements_total"), 100, double.MaxValue);
+            Assert.InRange(counts.Sum("pico_sql_direct_blocks_total"), 5, double.MaxValue);
         }
 
         await home.ScalarAsync("ALTER DATABASE gitea SET REPLICASET default_3; ALTER DATABASE redmine SET REPLICASET default_2");

@@ -23,6 +23,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? Nearest => Now!.Nearest;
 
+    public DirectOwner? AnyOwner => Now!.Any;
+
     public TimeSpan BlockTime => SpreadRows.FailoverTimeOf(member) / 10;
 
     public TimeProvider Time => here.Time;
@@ -121,6 +123,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, Dictionary<string, DirectOwner> Placed,
         DirectOwner? Nearest, ReplicaChoice Replicas)
     {
+        /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
+        public DirectOwner? Any { get; } =
+            Buckets.Values.SelectMany(all => all).Concat(Placed.Values).OfType<DirectOwner>().Distinct().Shuffle().FirstOrDefault();
+
         public bool Include(string address) =>
             Nearest?.Address == address || Replicas.Includes(address) || Placed.Values.Any(known => known.Address == address)
             || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));

@@ -27,10 +27,13 @@ internal static class DirectReplies
             Drawn = drawn,
             Changed = DirectValues.ReadSettings(ref reader),
             HasWritten = reader.ReadBoolean(),
+            Shape = (ulong)reader.ReadInt64(),
         };
     }
 
-    /// <summary>Appends the drawn values, and then the reason, or the answer, the settings and whether the block has written.</summary>
+    /// <summary>
+    /// Appends the drawn values, and then the reason, or the answer, the settings, whether the block has written, and the shape.
+    /// </summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
         writer.WriteInt64(reply.Drawn.Length);
@@ -44,6 +47,7 @@ internal static class DirectReplies
             writer.WriteBinary(answer);
             writer.Write(reply.Changed);
             writer.WriteBoolean(reply.HasWritten);
+            writer.WriteInt64((long)reply.Shape);
         }
         else
         {

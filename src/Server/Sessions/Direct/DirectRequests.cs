@@ -21,6 +21,7 @@ internal static class DirectRequests
         return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
         {
             MayWrite = reader.ReadBoolean(),
+            OnlyDescribes = reader.ReadBoolean(),
             Drawn = reader.TryReadNil() ? null : DirectValues.ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
@@ -30,7 +31,7 @@ internal static class DirectRequests
     }
 
     /// <summary>
-    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the three flags;
+    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the four flags;
     /// the value that was drawn for its key, or nil.
     /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings and statements; at its end whether it commits,
     /// and the replicaset and the statements of each other part.
@@ -57,6 +58,7 @@ internal static class DirectRequests
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
         writer.WriteBoolean(request.MayWrite);
+        writer.WriteBoolean(request.OnlyDescribes);
         if (request.Drawn is { } drawn)
         {
             writer.Write(drawn);

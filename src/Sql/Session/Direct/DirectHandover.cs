@@ -65,6 +65,28 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
+    public void ReplaceUnnamed(DirectText text)
+    {
+        work.Begin(null, precedesStatement: true);
+        try
+        {
+            if (PrepareSame("", text) is { Planned.Plan: { } plan } again && settings.InvalidatesStatements)
+            {
+                again.Definitions = DefinitionStamp.Of(plan);
+            }
+        }
+        catch (Exception error) when (work.Told(error, text.Sql) is DbException told)
+        {
+            TryKeepFailed(text, told);
+        }
+        finally
+        {
+            work.IsParsing = false;
+            notices.Clear();
+            work.End();
+        }
+    }
+
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
         sequences.NoteDraws(taken, pending);
 
@@ -132,23 +154,45 @@ internal sealed class DirectHandover(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }
 
+    private static PreparedStatement Failed(string name, DirectText text, DbException failure) =>
+        new(name, text.Sql, new PlannedStatement(new EmptyStatement(), [], null))
+        {
+            Failure = failure,
+            Told = new StatementText(text, IsDirect: false),
+        };
+
+    private void TryKeepFailed(DirectText unnamed, DbException failure)
+    {
+        try
+        {
+            statements.Put(Failed("", unnamed, failure));
+        }
+        catch (DbException)
+        {
+            // There is no memory for it, so its next use gets 26000.
+        }
+    }
+
+    /// <summary>Throws 0A000 when the client was told other types or columns.</summary>
+    private PreparedStatement PrepareSame(string name, DirectText text)
+    {
+        // The key is separate because the text is in standard form, whatever the settings say about backslashes.
+        string key = (text.Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
+        PreparedStatement again = preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
+        again.Definitions = text.Definitions;
+        bool isSame = text.Shape == 0 || DirectStatement.ShapeOf(again, again.Definitions) == text.Shape;
+        return isSame ? again : throw ResultColumn.TypeChanged();
+    }
+
     private void PrepareAgain(string name, DirectText text)
     {
         try
         {
-            // The key is separate because the text is in standard form, whatever the settings say about backslashes.
-            string key = "\u0006" + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
-            PreparedStatement again = preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
-            again.Definitions = text.Definitions;
-            if (DirectStatement.ShapeOf(again, again.Definitions) != text.Shape)
-            {
-                throw ResultColumn.TypeChanged();
-            }
+            PrepareSame(name, text);
         }
         catch (DbException) when (text.Definitions != 0)
         {
-            var empty = new PlannedStatement(new EmptyStatement(), [], null);
-            statements.Put(new PreparedStatement(name, text.Sql, empty) { IsInvalidated = true, Told = new StatementText(text, false) });
+            statements.Put(Failed(name, text, PreparedStatements.Invalidated(name)));
         }
         catch (DbException) when (name.Length == 0)
         {

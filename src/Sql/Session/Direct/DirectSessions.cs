@@ -48,6 +48,9 @@ public sealed class DirectSessions
     /// </summary>
     public static bool SendsMetadata(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_query_metadata"u8) >= 0;
 
+    /// <summary>True when the session must stamp a statement that it describes. The test is as for <see cref="SendsMetadata"/>.</summary>
+    public static bool InvalidatesStatements(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_stmt_invalidation"u8) >= 0;
+
     /// <summary>A cheap test before <see cref="IDirectSession.ReaderOf"/>. False when only a primary may run the statement.</summary>
     public static bool MayPreferReplica(ReadOnlySpan<byte> profile, string sql) =>
         profile.IndexOf("read_preference"u8) >= 0 || sql.Contains("read_preference", StringComparison.OrdinalIgnoreCase);

@@ -54,6 +54,12 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>The value of that sequence. Set it before asking for the bucket.</summary>
     public DrawnValue? Drawn { get; set; }
 
+    /// <inheritdoc cref="CachedPlan.IsOfMoment"/>
+    public bool IsOfMoment => Plan.IsOfMoment;
+
+    /// <summary>The <see cref="DirectText.Shape"/> of a client that is told these parameters and columns.</summary>
+    public ulong Shape => ShapeOf(this, definitions: 0);
+
     internal PlannedStatement Planned { get; }
 
     internal CachedPlan Plan { get; }

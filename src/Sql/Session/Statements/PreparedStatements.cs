@@ -16,7 +16,7 @@ internal sealed class PreparedStatements(
     public PreparedStatement Find(string name) => statements.Find(name) switch
     {
         null => throw Missing(name),
-        { IsInvalidated: true } => throw Invalidated(name),
+        { Failure: { } failure } => throw failure,
         var found => found,
     };
 
@@ -27,7 +27,12 @@ internal sealed class PreparedStatements(
     /// <summary>Parses and analyzes the text of a Parse message.</summary>
     public PreparedStatement Prepare(string name, string sql, IReadOnlyList<uint> oids, string key)
     {
-        if (name.Length > 0 && statements.Contains(name))
+        if (name.Length == 0)
+        {
+            // As in PostgreSQL, a Parse that fails leaves no unnamed statement.
+            statements.Remove(name);
+        }
+        else if (statements.Contains(name))
         {
             throw new DbException(SqlStates.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
         }
@@ -148,7 +153,7 @@ internal sealed class PreparedStatements(
         SqlStates.InvalidSqlStatementName,
         name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
 
-    private static DbException Invalidated(string name) => new(
+    public static DbException Invalidated(string name) => new(
         SqlStates.StatementInvalidated, $"prepared statement {name} has been invalidated",
         hint: "close the statement and prepare it again");
 

@@ -13,7 +13,8 @@ internal sealed class ClusterActivity(
     /// <summary>The scans of one statement share the instances' answers for this long, so that a join asks only once.</summary>
     private static readonly TimeSpan Freshness = TimeSpan.FromMilliseconds(100);
 
-    private (long Statement, long At, WeakReference<DirectWork> Work)? asked;
+    /// <summary>The reference is weak, so that an idle session keeps no answers.</summary>
+    private (long? Statement, long At, WeakReference<DirectWork> Work) asked;
 
     /// <summary>A statement may hold a password, so only its user, the members of that role and admin see it.</summary>
     /// <param name="withDirectWork">True asks all instances, and blocks meanwhile.</param>
@@ -50,8 +51,8 @@ internal sealed class ClusterActivity(
 
     private DirectWork Ask()
     {
-        bool isSameStatement = asked?.Statement == evaluation.StatementTimestamp;
-        if (isSameStatement && engine.Time.GetElapsedTime(asked!.Value.At) < Freshness && asked.Value.Work.TryGetTarget(out DirectWork? kept))
+        bool isSameStatement = asked.Statement == evaluation.StatementTimestamp;
+        if (isSameStatement && engine.Time.GetElapsedTime(asked.At) < Freshness && asked.Work.TryGetTarget(out DirectWork? kept))
         {
             return kept;
         }

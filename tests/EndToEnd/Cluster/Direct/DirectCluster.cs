@@ -28,7 +28,7 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>The SQLSTATE of a statement that has to fail.</summary>
     public static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
 
-    /// <summary>A query for another session: whether this client's last statement was direct. After COMMIT that says it of its block.</summary>
+    /// <summary>A query for another session: whether this client's last statement, or the block that it ended, was direct.</summary>
     public static string WasDirect(NpgsqlConnection client) =>
         $"SELECT EXISTS (SELECT FROM _pico_direct_session WHERE pid = {client.ProcessID})";
 

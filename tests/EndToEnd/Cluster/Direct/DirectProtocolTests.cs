@@ -11,6 +11,7 @@ namespace Picodata.EndToEnd.Cluster;
 public sealed class DirectProtocolTests(DirectCluster cluster)
 {
     private static readonly byte[] Sync = Message('S'), Execute = Message('E', Text(""), Int32(0)), Describe = Message('D', Text("P"));
+    private static readonly byte[] DescribeStatement = Message('D', Text("S"));
 
     [Theory]
     [InlineData("i1")]
@@ -32,6 +33,14 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (true, [.. Parse("", $"UPDATE {t} SET n = 3 WHERE id = $1"), .. Bind("", key), .. Describe, .. Message('E', Text(""), Int32(1)), .. Sync]),
             (true, simple),
             (false, [.. Bind("", key), .. Execute, .. Sync]),
+            (false, Described(read)),
+            (true, [.. Bind("", key, isBinary: true), .. Execute, .. Sync, .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. DescribeStatement, .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described(read), .. Bind("", "no number"), .. Execute, .. Sync, .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described(read), .. Described("SELECT wrong"), .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described(read), .. simple, .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described(read), .. Query("SELECT 1"), .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described($"SELECT count(*) FROM {t} WHERE id <> $1"), .. Bind("", key), .. Execute, .. Sync]),
             (false, [.. Parse("s", read), .. Sync]),
             (true, [.. Bind("s", key, isBinary: true), .. Describe, .. Execute, .. Sync]),
             (true, [.. Bind("s", key), .. Execute, .. Sync, .. simple, .. Bind("s", key), .. Execute, .. Sync]),
@@ -70,6 +79,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         string t = await cluster.TableAsync(), key = $"{cluster.Keys[0]}", add = $"UPDATE {t} SET n = n + 1 WHERE id = $1 RETURNING n";
         await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
         byte[] simple = Query(add.Replace("$1", key)), unnamed = [.. Parse("", add), .. Bind("", key), .. Describe, .. Execute, .. Sync];
+        byte[] bound = [.. Bind("", key), .. Execute, .. Sync];
         (bool IsDirect, byte[] Round)[] rounds =
         [
             (false, [.. Parse("b", "BEGIN"), .. Parse("c", "END;"), .. Parse("s", add), .. Sync]),
@@ -79,6 +89,10 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (true, [
                 .. Query("BEGIN"), .. Parse("", "SET LOCAL lock_timeout = 900"), .. Bind(""), .. Describe, .. Execute, .. Sync,
                 .. Parse("", "SAVEPOINT p"), .. Bind(""), .. Execute, .. unnamed, .. Query("RELEASE p"), .. Query("COMMIT")]),
+            (true, [.. Query("BEGIN READ WRITE"), .. Described(add), .. bound, .. Described(add), .. bound, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Described(add), .. bound, .. Described("SELECT wrong"), .. simple, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. simple, .. Described(add), .. Bind("", "x"), .. Execute, .. Sync, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Query("SET LOCAL search_path = ''"), .. Described(add), .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. Query("SET LOCAL work_mem = 'much'"), .. simple, .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. Query("RELEASE p"), .. Query("COMMIT"), .. Query("SET LOCAL work_mem = '8MB'")]),
             (false, [.. Query("BEGIN"), .. Query("SET LOCAL search_path = ''"), .. unnamed, .. Query("COMMIT")]),
@@ -129,17 +143,30 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             return await cluster.CountAsync() > before;
         });
 
-        async Task<string> AskAsync(byte[] round)
-        {
-            await client.SendAsync(round, limit.Token);
-            var answer = new StringBuilder();
-            while (await client.ReadAsync(limit.Token) is (not 'Z' and var type, var body))
-            {
-                answer.Append(type).Append(Encoding.Latin1.GetString(body));
-            }
+        Task<string> AskAsync(byte[] round) => DirectProtocolTests.AskAsync(client, round, limit.Token);
+    }
 
-            return answer.ToString();
-        }
+    [Theory]
+    [InlineData("ALTER TABLE {0} ALTER note TYPE int USING 7", "0A000")]
+    [InlineData("DROP TABLE {0}", "42P01")]
+    public async Task A_statement_that_has_changed_since_its_description_gives_no_rows(string change, string state)
+    {
+        string t = await cluster.TableAsync(", note text"), key = $"{cluster.Keys[0]}", read = $"SELECT note FROM {t} WHERE id = $1";
+        await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
+        await client.LogInAsync($"raw_{t}", "Passw0rd", limit.Token);
+        await cluster.Processes.UntilAsync("the description is direct", async () =>
+        {
+            Assert.Matches("(?s)^1t.*T..note", await AskAsync(client, Described(read), limit.Token));
+            return await cluster.AtHomeAsync(
+                $"SELECT count(*) FROM pg_stat_activity JOIN _pico_direct_session USING (pid) WHERE usename = 'raw_{t}'") is 1L;
+        });
+
+        await cluster.AtHomeAsync(change.Replace("{0}", t));
+
+        Assert.Matches($"^E.*{state}", await AskAsync(client, [.. Bind("", key, isBinary: true), .. Execute, .. Sync], limit.Token));
+        Assert.Matches("^T", await AskAsync(client, Query("SELECT 1"), limit.Token));
     }
 
     [Fact]
@@ -205,10 +232,26 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
 
     private static byte[] Parse(string name, string sql) => Message('P', Text(name), Text(sql), [0, 0]);
 
+    /// <summary>The first of the two rounds in which lib/pq runs a statement with parameters.</summary>
+    private static byte[] Described(string sql) => [.. Parse("", sql), .. DescribeStatement, .. Sync];
+
     private static byte[] Bind(string name) => Message('B', Text(""), Text(name), new byte[6]);
 
     private static byte[] Bind(string name, string value, bool isBinary = false) =>
         Message('B', Text(""), Text(name), [0, 0, 0, 1], Int32(value.Length), Encoding.UTF8.GetBytes(value), [0, 1, 0, (byte)(isBinary ? 1 : 0)]);
+
+    /// <summary>The types and bodies of the messages before the next ReadyForQuery.</summary>
+    private static async Task<string> AskAsync(RawClient client, byte[] round, CancellationToken cancel)
+    {
+        await client.SendAsync(round, cancel);
+        var answer = new StringBuilder();
+        while (await client.ReadAsync(cancel) is (not 'Z' and var type, var body))
+        {
+            answer.Append(type).Append(Encoding.Latin1.GetString(body));
+        }
+
+        return answer.ToString();
+    }
 
     /// <summary>How many ReadyForQuery these messages get.</summary>
     private static int Ends(ReadOnlySpan<byte> messages) =>
