@@ -189,8 +189,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         ThrowIfEnding();
         using IDisposable? admitted = service.Options.Gate?.Admit(opened.Startup.User, connection.RemoteEndPoint?.ToString(), Terminate);
 
-        // a direct statement has no spans
-        DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere && !Traces.IsOn ? service.Options.Direct : null;
+        DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere ? service.Options.Direct : null;
         RelayKind wanted = direct is { Places.MaySpread: true } ? RelayKind.WithNotes : RelayKind.Plain;
         if (service.Options.Router is { } router
             && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, OriginOf(opened), _openingCancel.Token, wanted)
@@ -247,12 +246,15 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         }
 
         service.TakeSlot(this);
-        DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct)
+        TraceChoice? choice = Traces.IsOn ? new TraceChoice(service.Options.TraceRatio) : null;
+        TracedRelay? traced = choice is null ? null : new TracedRelay(choice);
+        DirectSpans? spans = choice is null ? null : new DirectSpans(choice, opened.Startup!.Database);
+        DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct, traced, spans)
         {
             Startup = opened.Packet,
             Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
         };
-        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, sorting);
+        var relay = new SessionRelay(opened.Input, opened.Output, upstream, traced, sorting);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
             throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session is no longer reachable", hint: "reconnect: another instance takes over");

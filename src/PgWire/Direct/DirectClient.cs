@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -6,7 +8,8 @@ namespace Picodata.PgWire;
 /// Answers one client's rounds without its session, as long as they are direct (docs/internals/direct.md). The session must be at rest.
 /// Used by one thread at a time.
 /// </summary>
-internal sealed class DirectClient(DirectStatements direct) : IDisposable
+/// <param name="spans">Null where traces are off.</param>
+internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) : IDisposable
 {
     /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
     private const int MostSkipped = 63;
@@ -44,6 +47,12 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
     {
         long began = Time.GetTimestamp();
         activity.Begin(session.Key, text.Sql);
+        Activity? span = spans?.Begin(round, text, session.ProcessId);
+        if (span is not null)
+        {
+            Traces.Current = span;
+        }
+
         DirectReply reply = await ((round.CommandOf(text), block) switch
         {
             ({ } command, null) => new(Begin(round, command, text, session)),
@@ -52,6 +61,7 @@ internal sealed class DirectClient(DirectStatements direct) : IDisposable
             (_, { } open) => open.RunAsync(round.RequestOf(session.Profile, text, activity), Draws),
             _ => direct.RunAsync(round.RequestOf(session.Profile, text, activity), Draws, block: null),
         }).ConfigureAwait(false);
+        spans?.End(round, span, reply);
 
         // Outside of a block a description is no transaction, so it is not counted.
         failed = reply.Answer is null ? (round.OnlyDescribes && !InBlock ? null : reply.Reason, began) : null;

@@ -14,7 +14,9 @@ namespace Picodata.PgWire;
 /// 3. The home does not hear of a direct round. What that did to the unnamed statement is part of the next news.
 /// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it, or sends anything.
 /// </summary>
-internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct)
+/// <param name="traced">Null where traces are off, as <paramref name="spans"/>.</param>
+internal sealed partial class DirectRelay(
+    PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, TracedRelay? traced, DirectSpans? spans)
 {
     private static readonly byte[] ParseComplete = [(byte)'1', 0, 0, 0, 4];
     private static readonly byte[] Ready = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.Idle];
@@ -22,7 +24,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly NameCache names = new(TypeContext.Default);
-    private readonly DirectClient client = new(direct);
+    private readonly DirectClient client = new(direct, spans);
     private volatile HomeLine home = new(upstream, toClient);
 
     /// <summary>Null while the session knows the unnamed statement.</summary>
@@ -53,16 +55,16 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
                 ValueTask<int> running = TryRunAsync(buffer, cancel);
                 isGuest = !running.IsCompleted;
-                int taken = await running.ConfigureAwait(false);
-                if (taken == 0)
+                long taken = await running.ConfigureAwait(false);
+                if (taken == 0 && (taken = await PassOnAsync(buffer, cancel).ConfigureAwait(false)) == 0)
                 {
-                    await PassOnAsync(buffer, cancel).ConfigureAwait(false);
+                    break;
                 }
 
-                buffer = buffer.Slice(taken == 0 ? buffer.Length : taken);
+                buffer = buffer.Slice(taken);
             }
 
-            fromClient.AdvanceTo(read.Buffer.End);
+            fromClient.AdvanceTo(buffer.Start, read.Buffer.End);
             if (read.IsCompleted || read.IsCanceled)
             {
                 return true;
@@ -74,7 +76,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     public async Task ReturnAsync(CancellationToken cancel)
     {
         byte[] buffer = new byte[16 * 1024];
-        bool hasTurn = false;
+        (bool hasTurn, long rounds) = (false, 0);
         while (await home.ReadAsync(buffer, cancel).ConfigureAwait(false) is var count && (count > 0 || (!hasTurn && await TryResumeAsync(cancel).ConfigureAwait(false))))
         {
             if (!hasTurn)
@@ -82,7 +84,9 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 await turn.WaitAsync(cancel).ConfigureAwait(false);
             }
 
+            long before = home.Messages.Rounds;
             home.Messages.Sort(buffer.AsSpan(0, count));
+            traced?.Answered(rounds += home.Messages.Rounds - before);
             if ((await toClient.FlushAsync(cancel).ConfigureAwait(false)).IsCompleted)
             {
                 return;
@@ -113,10 +117,9 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest is not { Profile: { } profile } rest || !direct.Places.IsSpread || DirectRound.Read(buffer, names) is not { } read
-                || TextOf(round = read, profile) is not { } text
-                || await client.RunAsync(round, text, new RestingSession(profile, rest.HasBlocks, rest.Key)).ConfigureAwait(false)
-                    is not { Answer: not null } reply)
+            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || DirectRound.Read(buffer, names) is not { } read
+                || TextOf(round = read, session.Profile) is not { } text
+                || await client.RunAsync(round, text, session).ConfigureAwait(false) is not { Answer: not null } reply)
             {
                 return 0;
             }
@@ -173,7 +176,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         }
     }
 
-    private async ValueTask PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
+    /// <summary>Returns the number of bytes that it has taken. With traces, the beginning of a message waits for its rest.</summary>
+    private async ValueTask<long> PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         while (resuming is { } session)
@@ -188,10 +192,27 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
             HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..] ? null
                 : home.Rest?.Profile is null ? HomeReason.Session
                 : HomeReason.Command;
+            long taken = buffer.Length;
+            bool endsUnnamed = EndsUnnamed(buffer.FirstSpan);
+            if (traced is not null)
+            {
+                var marked = new ArrayBufferWriter<byte>();
+                taken = traced.Copy(buffer, marked);
+                buffer = new ReadOnlySequence<byte>(marked.WrittenMemory);
+            }
+
+            if (taken > 0 && endsUnnamed && unnamed is not null)
+            {
+                // The session need not prepare a statement that these bytes replace.
+                unnamed = new UnnamedStatement(null);
+            }
+
             foreach (ReadOnlyMemory<byte> piece in buffer)
             {
-                await SendAsync(piece, reason, cancel).ConfigureAwait(false);
+                await (piece.IsEmpty ? default : SendAsync(piece, reason, cancel)).ConfigureAwait(false);
             }
+
+            return taken;
         }
         finally
         {
@@ -206,11 +227,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         if (home.Rest is { } rest)
         {
             SessionNews? news = client.TakeNews(reason);
-            if (unnamed is { } missed)
-            {
-                news = (news ?? SessionNews.None) with { Unnamed = EndsUnnamed(bytes.Span) ? new UnnamedStatement(null) : missed };
-            }
-
+            news = unnamed is null ? news : (news ?? SessionNews.None) with { Unnamed = unnamed };
             bytes = news is null ? bytes : (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span];
             unnamed = null;
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -33,4 +34,14 @@ public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemo
 
     /// <summary>Is told where the statement goes. Null unless this is the client's instance.</summary>
     internal ClientActivity? Activity { get; init; }
+
+    /// <summary>The span at the client's instance. Null unless the request is traced, and has come from another instance.</summary>
+    public ActivityContext? TraceParent { get; init; }
+
+    /// <summary>Tells administrators where the request goes.</summary>
+    internal void NoteOwner(DirectOwner owner)
+    {
+        Activity?.NoteOwner(owner);
+        DirectSpans.NoteOwner(owner);
+    }
 }

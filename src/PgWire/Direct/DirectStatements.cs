@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
@@ -29,12 +30,10 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     /// <summary>Runs a request here, for any instance.</summary>
     /// <param name="lost">Cancelled when nothing more can come from there.</param>
-    public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) => ReplyAsync(
-        request,
-        request.Commits is not null ? EndHereAsync(request, lost)
-        : request.OnlyDescribes ? descriptions.RunAsync(request, forwards: false)
-        : places.OwnRows is null && ReplicaReads.MayTake(request) ? replicas.RunAsync(request, isChosen: true)
-        : RunAsync(request, draws: null, block: null, lost));
+    public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) =>
+        request.TraceParent is { } parent && Traces.Begin("serve Direct", ActivityKind.Server, parent) is { } span
+            ? ServeWithinAsync(span, request, lost)
+            : ServeNowAsync(request, lost);
 
     /// <summary>Runs a statement for a client of this instance.</summary>
     /// <param name="draws">Gets the values that the statement draws, as pending ones.</param>
@@ -46,8 +45,13 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     /// <summary>Ends one part of a block, for a client of this instance.</summary>
     /// <param name="writes">The request commits writes.</param>
-    internal ValueTask<DirectReply> EndAsync(DirectOwner owner, DirectRequest request, bool writes) =>
-        owner.IsHere ? ServeAsync(request, CancellationToken.None) : ReplyAsync(request, places.SendAsync(owner.Address, request, writes));
+    internal ValueTask<DirectReply> EndAsync(DirectOwner owner, DirectRequest request, bool writes)
+    {
+        request.NoteOwner(owner);
+        return owner.IsHere
+            ? ServeNowAsync(request, CancellationToken.None)
+            : ReplyAsync(request, places.SendAsync(owner.Address, request, writes));
+    }
 
     /// <summary>Returns what a block's SET LOCAL has changed. Null when the home has to run it.</summary>
     internal LocalSetting[]? Set(byte[] profile, BlockState block, BlockCommand command)
@@ -61,6 +65,21 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         {
             session?.GiveBack();
         }
+    }
+
+    private ValueTask<DirectReply> ServeNowAsync(DirectRequest request, CancellationToken lost) => ReplyAsync(
+        request,
+        request.Commits is not null ? EndHereAsync(request, lost)
+        : request.OnlyDescribes ? descriptions.RunAsync(request, forwards: false)
+        : places.OwnRows is null && ReplicaReads.MayTake(request) ? replicas.RunAsync(request, isChosen: true)
+        : RunAsync(request, draws: null, block: null, lost));
+
+    private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
+    {
+        Traces.Current = span;
+        DirectReply reply = await ServeNowAsync(request, lost).ConfigureAwait(false);
+        span.Stop();
+        return reply;
     }
 
     /// <summary>Only what may have committed gives an error. A description or a block's statement is left to the home.</summary>
@@ -84,6 +103,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         if (request is { Block: not null, Commits: null } or { OnlyDescribes: true })
         {
             return default;
+        }
+
+        if (Traces.Current is { } span)
+        {
+            Traces.Fail(span, error);
         }
 
         using var writer = new FrameWriter();
@@ -127,7 +151,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                         : HomeReason.HomeBucket);
                 }
 
-                request.Activity?.NoteOwner(owner);
+                request.NoteOwner(owner);
                 int before = block?.StatementsAt(owner) ?? 0;
                 request = request with { Drawn = statement.Drawn, MayWrite = statement.MayWrite, Statements = before };
             }

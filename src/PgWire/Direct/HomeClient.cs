@@ -15,7 +15,8 @@ internal sealed class HomeClient : IDisposable
 
     public HomeClient(ISqlSession session, DirectStatements direct)
     {
-        (this.session, this.direct, client) = (session, direct, new DirectClient(direct) { BlockIsDue = () => due.TrySetResult() });
+        (this.session, this.direct) = (session, direct);
+        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans()) { BlockIsDue = () => due.TrySetResult() };
         session.DirectKey = SessionNotes.NewKey();
     }
 
@@ -28,8 +29,8 @@ internal sealed class HomeClient : IDisposable
     public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(DirectRound? next) =>
         next is { } round && !client.IsDue && session.DirectProfile is { } profile
         && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
-        && await client.RunAsync(round, text, new RestingSession(profile, session.NotificationsArrive is null, session.DirectKey))
-            .ConfigureAwait(false) is { Answer: { } answer }
+        && new RestingSession(profile, HasBlocks: session.NotificationsArrive is null, session.DirectKey, session.ProcessId) is var resting
+        && await client.RunAsync(round, text, resting).ConfigureAwait(false) is { Answer: { } answer }
             ? (round, answer)
             : null;
 

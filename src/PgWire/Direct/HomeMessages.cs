@@ -34,6 +34,9 @@ internal sealed class HomeMessages(PipeWriter toClient)
     /// <summary>Prepared statements by their names.</summary>
     public Dictionary<string, StatementText> Statements { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The ReadyForQuery messages that have come.</summary>
+    public long Rounds { get; private set; }
+
     public bool IsInMessage => rest > 0;
 
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
@@ -69,6 +72,7 @@ internal sealed class HomeMessages(PipeWriter toClient)
         rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
         isForClient = head[0] != SessionNotes.Type;
         isError = head[0] == (byte)'E';
+        Rounds += head[0] == (byte)'Z' ? 1 : 0;
         if (isForClient)
         {
             toClient.Write(head);

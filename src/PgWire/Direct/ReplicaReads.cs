@@ -32,7 +32,11 @@ internal sealed class ReplicaReads(IDirectPlaces places)
                 return default;
             }
 
-            request.Activity?.NoteOwner(replica!);
+            if (replica is not null)
+            {
+                request.NoteOwner(replica);
+            }
+
             if (replica is not { IsHere: false })
             {
                 return ticket is null ? default : await call.RunAsync(bound, ticket, CancellationToken.None).ConfigureAwait(false);

@@ -4,4 +4,5 @@ namespace Picodata.PgWire;
 /// <param name="Profile">The session's <see cref="Sql.ISqlSession.DirectProfile"/>.</param>
 /// <param name="HasBlocks">False when its blocks must begin at the home.</param>
 /// <param name="Key">The session's <see cref="Sql.ISqlSession.DirectKey"/>.</param>
-internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key);
+/// <param name="ProcessId">The one that the client was told.</param>
+internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key, int ProcessId);

@@ -16,6 +16,7 @@ internal sealed class TraceChoice(double ratio)
 
     private readonly Dictionary<string, ActivityContext> parsed = new(StringComparer.Ordinal);
     private ActivityContext? bound;
+    private (bool IsDue, ActivityContext? Parent) repeated;
 
     /// <summary>What the comment of a statement says; null when it has none, or one that is malformed.</summary>
     public static ActivityContext? ParentIn(ReadOnlySpan<char> sql)
@@ -52,13 +53,23 @@ internal sealed class TraceChoice(double ratio)
         return Decide(given);
     }
 
+    /// <summary>The next statement has already run as a direct one, in vain. It gets this parent, and no second chance.</summary>
+    public void Repeat(ActivityContext? parent) => repeated = (true, parent);
+
+    /// <summary>Call this at the end of a round, because the repetition may have failed before its Execute.</summary>
+    public void ForgetRepetition() => repeated = default;
+
     private static ActivityContext? ParentInComment(ReadOnlySpan<char> comment)
     {
         ReadOnlySpan<char> value = comment.IndexOf(Key) is >= 0 and var at ? comment[(at + Key.Length)..] : [];
         return value.Length > ParentLength && value[ParentLength] == '\'' && ActivityContext.TryParse(value[..ParentLength].ToString(), null, isRemote: true, out ActivityContext parent) ? parent : null;
     }
 
-    private ActivityContext? Decide(ActivityContext? given) =>
-        given is { } parent ? (parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) ? parent : null)
-        : Random.Shared.NextDouble() < ratio ? default(ActivityContext) : null;
+    private ActivityContext? Decide(ActivityContext? given)
+    {
+        ((bool isRepeated, ActivityContext? earlier), repeated) = (repeated, default);
+        return isRepeated ? earlier
+            : given is { } parent ? (parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) ? parent : null)
+            : Random.Shared.NextDouble() < ratio ? default(ActivityContext) : null;
+    }
 }

@@ -134,6 +134,7 @@ internal sealed class TracedRelay(TraceChoice choice)
             case 'S' or 'F':
                 asked++;
                 syncsSinceExecute++;
+                choice.ForgetRepetition();
                 break;
             case 'c' or 'f':
                 // a Sync that came while a COPY read its rows is never answered

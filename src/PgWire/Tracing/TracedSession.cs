@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
@@ -36,6 +35,13 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public Task? NotificationsArrive => session.NotificationsArrive;
 
+    public byte[]? DirectProfile => session.DirectProfile;
+
+    public long DirectKey { get => session.DirectKey; set => session.DirectKey = value; }
+
+    /// <summary>For the direct statements of a client that is connected to this instance.</summary>
+    public DirectSpans NewDirectSpans() => new(choice, options.Database);
+
     /// <summary>Takes the body of a CopyFail outside of a COPY, which may be the decision of a <see cref="TracedRelay"/> for the next statement.</summary>
     public void Hear(ReadOnlySpan<byte> body)
     {
@@ -62,7 +68,9 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
     {
         choice.Bound(statementName);
         IPortal portal = await session.BindAsync(portalName, statementName, parameters, resultFormats, cancel).ConfigureAwait(false);
-        bound = (portal, texts.TryGetValue(session.GetStatement(statementName), out string? sql) ? sql : "");
+        bound = (portal, texts.TryGetValue(session.GetStatement(statementName), out string? sql)
+            ? sql
+            : session.TextOf(statementName)?.Text.Sql ?? "");
         return portal;
     }
 
@@ -74,6 +82,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
     public ValueTask SyncAsync(ISessionOutput output, CancellationToken cancel)
     {
         hasRelayDecided = false;
+        choice.ForgetRepetition();
         return open is { } span ? WithinAsync(span, () => session.SyncAsync(output, cancel), ends: true) : session.SyncAsync(output, cancel);
     }
 
@@ -99,6 +108,25 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public void SetTerminator(Action<DbException> terminate) => session.SetTerminator(terminate);
 
+    public StatementText? TextOf(string statementName) => session.TextOf(statementName);
+
+    public SessionState? StateWith(int knownStatements) => session.StateWith(knownStatements);
+
+    public void Resume(
+        SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared) =>
+        session.Resume(state, taken, prepared);
+
+    public ValueTask TakeOverAsync(BlockState block) => session.TakeOverAsync(block);
+
+    public void ReplaceUnnamed(DirectText text) => session.ReplaceUnnamed(text);
+
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
+        session.NoteDraws(taken, pending);
+
+    public void NoteAttempt(TimeSpan length) => session.NoteAttempt(length);
+
+    public void WatchStatements(HashSet<string> changed) => session.WatchStatements(changed);
+
     public ValueTask DisposeAsync()
     {
         End();
@@ -117,18 +145,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
         End();
         parent = hasRelayDecided ? relayed : parent;
         hasRelayDecided = false;
-        if (parent is not { } context)
-        {
-            return null;
-        }
-
-        StatementShape shape = StatementShape.Of(sql);
-        return open = Traces.Begin(shape.Operation, ActivityKind.Server, context)
-            ?.SetTag("db.system.name", "picodata")
-            .SetTag("db.namespace", options.Database)
-            .SetTag("db.operation.name", shape.Operation)
-            .SetTag("db.query.text", shape.Text)
-            .SetTag("picodata.session.pid", ProcessId);
+        return open = StatementSpan.Begin(parent, sql, options.Database, ProcessId);
     }
 
     /// <param name="ends">False: the span stays open when a Sync is going to commit.</param>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -41,7 +40,7 @@ internal static class SqlGauges
 
         foreach (HomeReason reason in Enum.GetValues<HomeReason>())
         {
-            scrape.Set("pico_sql_home_transactions_total", sql[reason], JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()));
+            scrape.Set("pico_sql_home_transactions_total", sql[reason], HomeReasons.NameOf(reason));
         }
 
         DurationHistogram failed = MeasureResult(scrape, sql, branches, hasFailed: true);

@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Picodata.Sql;
 
 /// <summary>Why a transaction runs at the home. A metric shows these names, and docs/operate/sharding.md explains them.</summary>
@@ -19,4 +21,10 @@ public enum HomeReason
     TooLong,
     Idle,
     Repeated,
+}
+
+/// <summary>The names that users see for a <see cref="HomeReason"/>.</summary>
+public static class HomeReasons
+{
+    public static string NameOf(HomeReason reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString());
 }

@@ -12,6 +12,9 @@ public sealed class TraceTests : IDisposable
 {
     private const string Application = "00f067aa0ba902b7", Wait = "wait for log and replicas";
 
+    /// <summary>Its key is not known in advance, so it is not direct.</summary>
+    private const string InsertAtHome = "INSERT INTO t SELECT a, 'a-secret' FROM generate_series({0}, {0}) a";
+
     private readonly ScenarioCluster cluster = new();
     private readonly SpanCollector collector = new();
     private int key;
@@ -35,7 +38,8 @@ public sealed class TraceTests : IDisposable
         await SpreadAsync();
         await using NpgsqlConnection session = await instances[1].OpenAsync();
         await TracedAsync(session, "INSERT INTO g VALUES ({0}, 'a-secret')", $"i2:relay > i1:INSERT > i1:{Wait}");
-        await TracedAsync(session, "INSERT INTO t VALUES ({0}, 'a-secret')", $"i2:relay > i1:INSERT > i1:call Commit > i3:serve Commit > i3:{Wait}");
+        await TracedAsync(session, "INSERT INTO t VALUES ({0}, 'a-secret')", $"i2:INSERT > i3:serve Direct > i3:{Wait}");
+        await TracedAsync(session, InsertAtHome, $"i2:relay > i1:INSERT > i1:call Commit > i3:serve Commit > i3:{Wait}");
         await TracedAsync(session, "UPDATE t SET b = 'a-secret' WHERE a <> {0}", "i2:relay > i1:UPDATE > i1:call Prepare > i3:serve Prepare");
 
         // a COPY and statements that fail leave the spans of the relay in step with its answers
@@ -53,6 +57,53 @@ public sealed class TraceTests : IDisposable
         await TracedAsync(session, "SELECT count(*) FROM t WHERE a <> {0}", "i2:relay > i1:SELECT > i1:call Run > i3:serve Run");
         Assert.DoesNotContain("a-secret", collector.Raw);
         Assert.DoesNotContain(collector.Spans, span => span.Parent.Length == 0);
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task Direct_statements_and_blocks_have_spans_and_a_repeated_statement_stays_in_its_trace()
+    {
+        InstanceProcess home = await cluster.StartAsync("i1", [.. Traced(0), "--instance-name", "i1"]);
+        InstanceProcess owner = await cluster.StartAsync("i2", [.. Traced(0), "--instance-name", "i2"]);
+        await SpreadAsync();
+        await using NpgsqlConnection far = await home.OpenAsync(), near = await owner.OpenAsync();
+        await TracedAsync(far, "INSERT INTO t VALUES ({0}, 'a-secret')", $"i1:INSERT > i2:serve Direct > i2:{Wait}");
+        await TracedAsync(near, "INSERT INTO t VALUES ({0}, 'a-secret')", $"i2:INSERT > i2:{Wait}");
+        long own = (long)(await home.ScalarAsync(
+            "SELECT min(a)::int8 FROM t JOIN _pico_bucket ON t.bucket_id BETWEEN bucket_id_start AND bucket_id_end "
+                + "WHERE current_replicaset_name = 'default_2'"))!;
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await DirectCluster.RunAsync(far, "BEGIN");
+                await DirectCluster.RunAsync(far, $"UPDATE t SET b = 'a-secret' WHERE a = {own}");
+                await DirectCluster.RunAsync(far, "COMMIT " + Comment(NewTrace()));
+                return collector.Spans.Select(span => span.Trace).Distinct().SelectMany(Paths).Contains("i1:COMMIT > i2:serve Direct");
+            },
+            "the commit of a direct block is traced");
+
+        // The attempt and the repetition of a prepared statement share its one comment.
+        foreach ((NpgsqlConnection client, string repeated) in new[] { (far, "i1:SELECT"), (near, "i2:relay > i1:SELECT") })
+        {
+            string trace = NewTrace();
+            await using var failing = new NpgsqlCommand($"SELECT b::int FROM t WHERE a = {own} {Comment(trace)}", client);
+            await failing.PrepareAsync();
+            await Assert.ThrowsAsync<PostgresException>(() => failing.ExecuteScalarAsync());
+            await PathsAsync(trace, repeated);
+            await Poll.UntilAsync(
+                () => Task.FromResult(Attributes(trace, "picodata.home.reason").Length + Attributes(trace, "error.type").Length == 2),
+                "both runs have spans");
+            Assert.Equal(["22P02"], Attributes(trace, "error.type"));
+        }
+
+        Assert.DoesNotContain("a-secret", collector.Raw);
+
+        string[] Attributes(string trace, string name) =>
+        [
+            .. collector.Spans.Where(span => span.Trace == trace && span.Name == "SELECT")
+                .Select(span => span.Attributes.GetValueOrDefault(name)).OfType<string>(),
+        ];
     }
 
     [Theory]
@@ -122,7 +173,7 @@ public sealed class TraceTests : IDisposable
         await ScenarioCluster.WaitAsync(instances[1], "SELECT count(*) FROM t", "20");
 
         await using NpgsqlConnection session = await instances[1].OpenAsync();
-        await TracedAsync(session, "INSERT INTO t VALUES ({0}, 'x')", homeTraces ? "i1:INSERT > i1:call Commit" : "i2:relay");
+        await TracedAsync(session, InsertAtHome, homeTraces ? "i1:INSERT > i1:call Commit" : "i2:relay");
         await ScenarioCluster.WaitAsync(instances[1], "SELECT count(*) FROM t", $"{20 + key}");
     }
 

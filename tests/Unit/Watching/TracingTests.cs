@@ -51,6 +51,19 @@ public sealed class TracingTests
         }));
     }
 
+    [Fact]
+    public void A_repeated_statement_keeps_its_decision_and_the_next_one_gets_its_own()
+    {
+        var choice = new TraceChoice(1);
+        choice.Repeat(null);
+        Assert.Null(choice.OfQuery("SELECT 1"));
+        Assert.NotNull(choice.OfQuery("SELECT 1"));
+
+        choice.Repeat(null);
+        choice.ForgetRepetition();
+        Assert.NotNull(choice.OfExecute());
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(7)]

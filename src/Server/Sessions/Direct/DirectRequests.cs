@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Picodata.Core;
 using Picodata.PgWire;
 using Picodata.Sql;
 using Picodata.Storage.Files;
@@ -22,6 +24,7 @@ internal static class DirectRequests
         {
             MayWrite = reader.ReadBoolean(),
             OnlyDescribes = reader.ReadBoolean(),
+            TraceParent = ActivityContext.TryParse(reader.ReadString(), null, isRemote: true, out ActivityContext span) ? span : null,
             Drawn = reader.TryReadNil() ? null : DirectValues.ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
@@ -32,7 +35,7 @@ internal static class DirectRequests
 
     /// <summary>
     /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the four flags;
-    /// the value that was drawn for its key, or nil.
+    /// the current span's <c>traceparent</c> or an empty string; the value that was drawn for its key, or nil.
     /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings and statements; at its end whether it commits,
     /// and the replicaset and the statements of each other part.
     /// </summary>
@@ -59,6 +62,7 @@ internal static class DirectRequests
         writer.WriteBoolean(request.IsLimited);
         writer.WriteBoolean(request.MayWrite);
         writer.WriteBoolean(request.OnlyDescribes);
+        writer.WriteString(Traces.Current?.Id ?? "");
         if (request.Drawn is { } drawn)
         {
             writer.Write(drawn);

@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using Picodata.Core;
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>Gives one client's direct statements their spans, at the client's instance. Used by one thread at a time.</summary>
+/// <param name="choice">The one that also decides for the statements of the client's session.</param>
+internal sealed class DirectSpans(TraceChoice choice, string database)
+{
+    private const string OwnerTag = "picodata.peer.replicaset";
+
+    private ActivityContext? parent;
+
+    /// <summary>Notes in the current span, if there is one, that its statement goes to an owner.</summary>
+    public static void NoteOwner(DirectOwner owner) => Traces.Current?.SetTag(OwnerTag, owner.Replicaset);
+
+    /// <summary>Returns null when the round is not traced.</summary>
+    public Activity? Begin(DirectRound round, DirectText text, int processId)
+    {
+        choice.ForgetRepetition();
+        if (round.HasParse)
+        {
+            choice.Parsed("", text.Sql);
+        }
+
+        if (round.OnlyDescribes)
+        {
+            return null;
+        }
+
+        if (text.ParameterOids is not null)
+        {
+            choice.Bound(round.StatementName);
+        }
+
+        parent = text.ParameterOids is null ? choice.OfQuery(text.Sql) : choice.OfExecute();
+        return StatementSpan.Begin(parent, text.Sql, database, processId);
+    }
+
+    /// <summary>
+    /// A statement that the home repeats stays in its trace. The attempt keeps its span only if an owner was asked, and a span that
+    /// is never stopped is not exported.
+    /// </summary>
+    public void End(DirectRound round, Activity? span, DirectReply reply)
+    {
+        if (reply.Answer is null && !round.OnlyDescribes)
+        {
+            span = span?.GetTagItem(OwnerTag) is null ? null : span.SetTag("picodata.home.reason", HomeReasons.NameOf(reply.Reason));
+            choice.Repeat(parent == default(ActivityContext) ? span?.Context ?? parent : parent);
+        }
+
+        span?.Stop();
+    }
+}
