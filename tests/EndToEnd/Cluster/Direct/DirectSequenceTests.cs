@@ -123,6 +123,8 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
             await cluster.AtHomeAsync($"CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t}");
             await cluster.Processes.UntilAsync("direct inserts around the refused ones have consecutive ids", async () =>
             {
+                // After a failed attempt the plan backs off, and each retry could fall on a refused insert.
+                await cluster.UntilDirectAsync(client, InsertInto(t));
                 (object? before, bool isDirect) = await cluster.TellAsync(client, InsertInto(t));
                 await RunAsync(client, "BEGIN READ ONLY");
                 Assert.Equal("25006", await StateOfAsync(client, InsertInto(t)));
