@@ -16,12 +16,16 @@ internal sealed class ScaleOutRun(string root, int seconds)
     /// <summary>Microseconds for each transaction on one replicaset.</summary>
     private readonly Dictionary<Workload, double> baseline = [];
 
+    private HomeTransactions atHome = new();
+
     public async Task RunAsync()
     {
         foreach (int replicasets in new[] { 1, 2, 4 })
         {
-            await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(
-                Path.Combine(root, $"of{replicasets}"), 1, ClusterProcesses.Apart(replicasets), "--log-level", "warn");
+            atHome = new HomeTransactions();
+            NodePlan[] plans = [.. ClusterProcesses.Apart(replicasets).Select(atHome.Watch)];
+            await using ClusterProcesses cluster =
+                await ClusterProcesses.StartAsync(Path.Combine(root, $"of{replicasets}"), 1, plans, "--log-level", "warn");
             InstanceProcess[] instances = [.. cluster.Running];
             int[][] keys = await LoadAsync(cluster, instances);
             foreach (Workload workload in Workloads)
@@ -88,10 +92,13 @@ internal sealed class ScaleOutRun(string root, int seconds)
         {
             // Statements are prepared and planned during the first period.
             await RepeatAsync(workload, clients, WarmSeconds);
+            Dictionary<string, double> before = await atHome.CountAsync();
             ClusterUsage busy = await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds));
+            string reasons = HomeTransactions.Describe(before, await atHome.CountAsync(), clients.Sum(client => client.Transactions));
             ClusterUsage idle = await ClusterUsage.MeasureAsync(instances, () => Task.Delay(TimeSpan.FromSeconds(2)));
             string name = $"{workload.Name} on {instances.Length}, clients {(isRouted ? "at owners" : "at random")}";
             Report(name, workload, clients, busy.Beyond(idle));
+            Console.Write(reasons.Length == 0 ? "" : $"      at the home: {reasons}\n");
         }
         finally
         {
