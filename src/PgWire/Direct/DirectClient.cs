@@ -11,18 +11,13 @@ namespace Picodata.PgWire;
 /// <param name="spans">Null where traces are off.</param>
 internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) : IDisposable
 {
-    /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
-    private const int MostSkipped = 63;
-
     /// <summary>A cancel could as well have arrived before a shorter attempt, so the session is not told of that.</summary>
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
     private readonly ClientActivity activity = direct.NewActivity();
+    private readonly BlockBackoff backoff = new();
     private volatile ClientBlock? block;
     private ITimer? blockLimit;
-
-    /// <summary>Blocks that are still to begin at the home, and how many will after the next one that is handed over.</summary>
-    private (int Left, int Next) skipped;
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
@@ -84,7 +79,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             direct.Counters.Count(counted);
         }
 
-        skipped = state is { Parts.Count: > 0 } ? (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped)) : skipped;
+        backoff.NoteHandOver(state?.Parts.Sum(part => part.Statements) ?? 0);
         SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt
             ? null
             : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state);
@@ -110,9 +105,8 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             return DirectReply.Left(session.HasBlocks ? HomeReason.Command : HomeReason.Session);
         }
 
-        if (skipped.Left > 0)
+        if (!backoff.TryBegin())
         {
-            skipped.Left--;
             return DirectReply.Left(HomeReason.Repeated);
         }
 
@@ -136,7 +130,8 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             return DirectReply.Left(HomeReason.Unavailable);
         }
 
-        (block, skipped.Next) = (null, skipped.Next / 2);
+        block = null;
+        backoff.NoteGain();
         return new DirectReply(round.AnswerOf(command, error));
     }
 
