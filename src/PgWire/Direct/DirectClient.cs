@@ -80,9 +80,10 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         }
 
         backoff.NoteHandOver(state?.Parts.Sum(part => part.Statements) ?? 0);
-        SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt
+        string lastText = activity.Shown is { EndedAt: not null } last ? last.Query : "";
+        SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt && lastText.Length == 0
             ? null
-            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state);
+            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state) { LastText = lastText };
         Draws.Clear();
         activity.Clear();
         (block, failed) = (null, null);

@@ -127,7 +127,9 @@ internal sealed partial class DirectRelay(
             if (round.Text is not null)
             {
                 home.Messages.Statements.Remove("");
-                unnamed = new UnnamedStatement(!round.HasParse ? null : round.OnlyDescribes ? text with { Shape = reply.Shape } : text);
+                unnamed = !round.HasParse ? UnnamedStatement.None
+                    : round.OnlyDescribes ? new UnnamedStatement(text with { Shape = reply.Shape }, reply.Answer)
+                    : new UnnamedStatement(text, []);
             }
 
             answer = reply.Answer;
@@ -204,7 +206,7 @@ internal sealed partial class DirectRelay(
             if (taken > 0 && endsUnnamed && unnamed is not null)
             {
                 // The session need not prepare a statement that these bytes replace.
-                unnamed = new UnnamedStatement(null);
+                unnamed = UnnamedStatement.None;
             }
 
             foreach (ReadOnlyMemory<byte> piece in buffer)

@@ -40,7 +40,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     internal ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws, ClientBlock? block) =>
         !draws.HasRoom ? new(DirectReply.Left(HomeReason.Session))
-        : request.OnlyDescribes ? ReplyAsync(request, descriptions.RunAsync(request, forwards: true))
+        : request.OnlyDescribes ? ReplyAsync(request, descriptions.RunAsync(request, forwards: true, block))
         : ReplyAsync(request, ReplicaReads.MayTake(request) ? ReadAsync(request, draws) : RunAsync(request, draws, block, default));
 
     /// <summary>Ends one part of a block, for a client of this instance.</summary>
@@ -88,7 +88,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         DbException error;
         try
         {
-            return await running.ConfigureAwait(false);
+            return DirectSpans.NoteError(await running.ConfigureAwait(false));
         }
         catch (DbException known)
         {
@@ -105,14 +105,9 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             return default;
         }
 
-        if (Traces.Current is { } span)
-        {
-            Traces.Fail(span, error);
-        }
-
         using var writer = new FrameWriter();
         writer.Error(error, "ERROR");
-        return new DirectReply(writer.Written.ToArray());
+        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()));
     }
 
     private async ValueTask<DirectReply> ReadAsync(DirectRequest request, DirectDraws draws) =>

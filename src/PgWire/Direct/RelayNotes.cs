@@ -7,8 +7,8 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings and savepoints, and the unnamed statement in the form of <see cref="SessionNotes"/>. Version 0 comes from 0.2.0, and has none
-/// of these. The other fields of <see cref="BlockState"/> follow when a block is handed over.
+/// settings and savepoints, the unnamed statement in the form of <see cref="SessionNotes"/>, its description, and the last text.
+/// Version 0 comes from 0.2.0, and has none of these. The other fields of <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
@@ -53,6 +53,8 @@ internal static class RelayNotes
         }
 
         SessionNotes.EndStatements(writer);
+        SessionNotes.WriteBytes(writer, news.Unnamed?.Description ?? []);
+        writer.CString(news.LastText);
         if (block is not null)
         {
             Write(writer, block);
@@ -82,10 +84,12 @@ internal static class RelayNotes
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, (ref one) => one.Int32())));
-        UnnamedStatement? unnamed = null;
-        SessionNotes.ReadStatements(ref message, (_, statement) => unnamed = new UnnamedStatement(statement?.Text));
+        (bool hasUnnamed, DirectText? text) = (false, null);
+        SessionNotes.ReadStatements(ref message, (_, statement) => (hasUnnamed, text) = (true, statement?.Text));
+        (UnnamedStatement unnamed, string lastText) = (new(text, SessionNotes.ReadBytes(ref message)), message.CString());
         BlockState? block = message.IsAtEnd ? null : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints };
-        return new SessionNews(taken, pending, attempt, block) { Unnamed = unnamed }.TellAsync(session);
+        var news = new SessionNews(taken, pending, attempt, block) { Unnamed = hasUnnamed ? unnamed : null, LastText = lastText };
+        return news.TellAsync(session);
     }
 
     private static void WriteList<T>(FrameWriter writer, IReadOnlyList<T> items, Action<T> write)

@@ -16,19 +16,22 @@ internal sealed record SessionNews(
     /// <summary>Null when no direct round has replaced or ended the unnamed statement.</summary>
     public UnnamedStatement? Unnamed { get; init; }
 
+    /// <summary>The last direct statement, for pg_stat_activity. Empty when the session is about to run a newer one.</summary>
+    public string LastText { get; init; } = "";
+
     public async ValueTask TellAsync(ISqlSession session)
     {
-        if (Unnamed is { Text: { } text })
+        if (Unnamed is { Text: { } text, Description: var description })
         {
             await PoolThread.Reach;
-            session.ReplaceUnnamed(text);
+            session.ReplaceUnnamed(text, description.Length == 0 ? null : DirectDescriptions.Read(description));
         }
         else if (Unnamed is not null)
         {
             session.CloseStatement("");
         }
 
-        session.NoteAttempt(Attempt);
+        session.NoteAttempt(Attempt, LastText);
         await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
 
         // The pending values belong to the block's newest savepoint.
@@ -38,4 +41,8 @@ internal sealed record SessionNews(
 
 /// <summary>The unnamed statement that direct rounds have left.</summary>
 /// <param name="Text">Null when there is none.</param>
-internal readonly record struct UnnamedStatement(DirectText? Text);
+/// <param name="Description">The answer of <see cref="DirectDescriptions"/> that the client has got; empty for none.</param>
+internal readonly record struct UnnamedStatement(DirectText? Text, byte[] Description)
+{
+    public static readonly UnnamedStatement None = new(null, []);
+}

@@ -15,6 +15,23 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
     /// <summary>Notes in the current span, if there is one, that its statement goes to an owner.</summary>
     public static void NoteOwner(DirectOwner owner) => Traces.Current?.SetTag(OwnerTag, owner.Replicaset);
 
+    /// <summary>Marks the current span as failed if the answer is an ErrorResponse. Returns the reply.</summary>
+    public static DirectReply NoteError(DirectReply reply)
+    {
+        if (reply.Answer is [(byte)'E', ..] error && Traces.Current is { } span)
+        {
+            var fields = new MessageParser(error.AsSpan(HomeMessages.HeadBytes));
+            while (fields.Byte() != (byte)'C')
+            {
+                fields.CStringBytes();
+            }
+
+            Traces.Fail(span, new DbException(fields.CString(), ""));
+        }
+
+        return reply;
+    }
+
     /// <summary>Returns null when the round is not traced.</summary>
     public Activity? Begin(DirectRound round, DirectText text, int processId)
     {

@@ -118,12 +118,12 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public ValueTask TakeOverAsync(BlockState block) => session.TakeOverAsync(block);
 
-    public void ReplaceUnnamed(DirectText text) => session.ReplaceUnnamed(text);
+    public void ReplaceUnnamed(DirectText text, ToldTypes? told) => session.ReplaceUnnamed(text, told);
 
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
         session.NoteDraws(taken, pending);
 
-    public void NoteAttempt(TimeSpan length) => session.NoteAttempt(length);
+    public void NoteAttempt(TimeSpan length, string lastText) => session.NoteAttempt(length, lastText);
 
     public void WatchStatements(HashSet<string> changed) => session.WatchStatements(changed);
 

@@ -79,8 +79,8 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
     public IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel) =>
         new WaitingParts(here, membership).ListAsync(cancel).GetAwaiter().GetResult();
 
-    public DirectWork DirectWork(CancellationToken cancel) =>
-        DirectWorkCalls.GatherAsync(here, membership, cancel).GetAwaiter().GetResult();
+    public DirectWork DirectWork(string[] skipped, CancellationToken cancel) =>
+        DirectWorkCalls.GatherAsync(here, membership, skipped, cancel).GetAwaiter().GetResult();
 
     /// <summary>What this instance answers to others.</summary>
     public ReadOnlyMemory<byte> Answer()

@@ -176,10 +176,10 @@ public interface ISqlSession : IAsyncDisposable
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
     /// <summary>
-    /// Prepares the unnamed statement that the client has parsed at another instance. If that fails, or gives another shape than the client
-    /// was told, the statement's next use raises the error.
+    /// Prepares the unnamed statement that the client has parsed at another instance. If that fails, its next use raises the error.
     /// </summary>
-    void ReplaceUnnamed(DirectText text) => CloseStatement("");
+    /// <param name="told">Null unless the client has got a description. The statement keeps those types.</param>
+    void ReplaceUnnamed(DirectText text, ToldTypes? told) => CloseStatement("");
 
     /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
     /// <param name="pending">The values for its next statement.</param>
@@ -188,7 +188,8 @@ public interface ISqlSession : IAsyncDisposable
     }
 
     /// <summary>Its next statement has just run for so long as a direct one, in vain. A cancel from that time applies to it.</summary>
-    void NoteAttempt(TimeSpan length)
+    /// <param name="lastText">Its client's last direct statement; empty when that does not matter.</param>
+    void NoteAttempt(TimeSpan length, string lastText)
     {
     }
 

@@ -74,11 +74,23 @@ internal sealed class SessionWork(
     }
 
     /// <summary>The next call has already run elsewhere for some time. A cancel that has arrived in that time ends it.</summary>
-    public void NoteAttempt(TimeSpan length)
+    /// <param name="lastText">A statement that has ended elsewhere; empty for none.</param>
+    public void NoteAttempt(TimeSpan length, string lastText)
+    {
+        LastQuery = lastText.Length > 0 ? lastText : LastQuery;
+        lock (gate)
+        {
+            missedCancel = (null, missedCancel.IsDue || (missedCancel.At is { } at && engine.Time.GetElapsedTime(at) <= length));
+        }
+    }
+
+    /// <summary>Passes a user's cancel of the call that has just ended on to the next statement. False when there was none.</summary>
+    public bool PassCancelOn()
     {
         lock (gate)
         {
-            missedCancel = (null, missedCancel.At is { } at && engine.Time.GetElapsedTime(at) <= length);
+            missedCancel.IsDue |= reason == CancelReason.User;
+            return reason == CancelReason.User;
         }
     }
 

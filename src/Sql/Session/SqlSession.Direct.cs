@@ -19,10 +19,10 @@ public sealed partial class SqlSession
         Handover.NoteDraws(taken, pending);
 
     /// <inheritdoc/>
-    public void ReplaceUnnamed(DirectText text) => Handover.ReplaceUnnamed(text);
+    public void ReplaceUnnamed(DirectText text, ToldTypes? told) => Handover.ReplaceUnnamed(text, told);
 
     /// <inheritdoc/>
-    public void NoteAttempt(TimeSpan length) => work.NoteAttempt(length);
+    public void NoteAttempt(TimeSpan length, string lastText) => work.NoteAttempt(length, lastText);
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);

@@ -45,7 +45,8 @@ public interface IClusterFacts
     IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel);
 
     /// <summary>The direct statements and blocks at all instances that answer. Blocks while they are asked.</summary>
-    DirectWork DirectWork(CancellationToken cancel);
+    /// <param name="skipped">The names of instances that are not to be asked.</param>
+    DirectWork DirectWork(string[] skipped, CancellationToken cancel);
 }
 
 /// <summary>Picodata's system functions. Those about a member take its UUID as text, and give NULL for an unknown one.</summary>

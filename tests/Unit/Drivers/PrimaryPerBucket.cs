@@ -27,5 +27,5 @@ internal sealed class PrimaryPerBucket : IClusterFacts
 
     public IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel) => [];
 
-    public Picodata.Sql.DirectWork DirectWork(CancellationToken cancel) => new();
+    public Picodata.Sql.DirectWork DirectWork(string[] skipped, CancellationToken cancel) => new();
 }

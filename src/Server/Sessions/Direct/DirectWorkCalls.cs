@@ -24,7 +24,7 @@ internal static class DirectWorkCalls
     private static readonly ReadOnlyMemory<byte> NoArguments = new byte[] { 0x90 };
 
     /// <summary>Asks the instances that are online. Asks nobody while no statement can be direct.</summary>
-    public static async Task<DirectWork> GatherAsync(InstanceContext here, Membership member, CancellationToken cancel)
+    public static async Task<DirectWork> GatherAsync(InstanceContext here, Membership member, string[] skipped, CancellationToken cancel)
     {
         ClusterModel model = member.Model;
         var work = new DirectWork();
@@ -33,7 +33,8 @@ internal static class DirectWorkCalls
             return work;
         }
 
-        InstanceRow[] asked = [.. model.Instances.Values.Where(row => row.IsOnline).OrderBy(row => row.Name, StringComparer.Ordinal)];
+        InstanceRow[] asked =
+            [.. model.Instances.Values.Where(row => row.IsOnline && !skipped.Contains(row.Name)).OrderBy(row => row.RaftId)];
         ReadOnlyMemory<byte>[] answers = await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false);
         foreach ((InstanceRow instance, ReadOnlyMemory<byte> answer) in asked.Zip(answers))
         {

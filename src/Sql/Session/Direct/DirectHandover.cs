@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
@@ -65,25 +66,12 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
-    public void ReplaceUnnamed(DirectText text)
+    public void ReplaceUnnamed(DirectText text, ToldTypes? told)
     {
-        work.Begin(null, precedesStatement: true);
-        try
+        PrepareUnnamed(text, told);
+        if (work.PassCancelOn())
         {
-            if (PrepareSame("", text) is { Planned.Plan: { } plan } again && settings.InvalidatesStatements)
-            {
-                again.Definitions = DefinitionStamp.Of(plan);
-            }
-        }
-        catch (Exception error) when (work.Told(error, text.Sql) is DbException told)
-        {
-            TryKeepFailed(text, told);
-        }
-        finally
-        {
-            work.IsParsing = false;
-            notices.Clear();
-            work.End();
+            PrepareUnnamed(text, told);
         }
     }
 
@@ -161,6 +149,47 @@ internal sealed class DirectHandover(
             Told = new StatementText(text, IsDirect: false),
         };
 
+    /// <summary>Throws nothing, because the client expects no answer.</summary>
+    private void PrepareUnnamed(DirectText text, ToldTypes? told)
+    {
+        work.Begin(null, precedesStatement: true);
+        try
+        {
+            PreparedStatement again = Prepare("", text);
+            if (told is not null && DirectStatement.ShapeOf(again, definitions: 0) != text.Shape)
+            {
+                // Definitions have changed since the description. Bind decides whether the result still fits.
+                again = Prepare("", text with { ParameterOids = told.ParameterOids });
+                again.Columns = ToldColumns(again.Columns, told);
+            }
+
+            again.Definitions = settings.InvalidatesStatements && again.Planned.Plan is { } plan ? DefinitionStamp.Of(plan) : 0;
+        }
+        catch (Exception error)
+        {
+            TryKeepFailed(text, work.Told(error, text.Sql) as DbException ?? Unexpected(error));
+        }
+        finally
+        {
+            work.IsParsing = false;
+            notices.Clear();
+            work.End();
+        }
+    }
+
+    private ResultColumn[]? ToldColumns(IReadOnlyList<ResultColumn>? now, ToldTypes told) =>
+        (now?.Count ?? 0) != told.Columns.Count ? throw ResultColumn.TypeChanged() : now?.Zip(told.Columns, (column, old) => column with
+        {
+            Name = old.Name,
+            Type = SqlType.ByOid(old.Oid) ?? transaction.Catalog.Catalog.FindType(old.Oid) ?? throw ResultColumn.TypeChanged(),
+        }).ToArray();
+
+    private DbException Unexpected(Exception error)
+    {
+        engine.Log.LogError(error, "internal error in session {ProcessId}", login.ProcessId);
+        return new DbException(SqlStates.InternalError, "internal error", hint: "see the server log for details");
+    }
+
     private void TryKeepFailed(DirectText unnamed, DbException failure)
     {
         try
@@ -173,22 +202,23 @@ internal sealed class DirectHandover(
         }
     }
 
-    /// <summary>Throws 0A000 when the client was told other types or columns.</summary>
-    private PreparedStatement PrepareSame(string name, DirectText text)
+    private PreparedStatement Prepare(string name, DirectText text)
     {
         // The key is separate because the text is in standard form, whatever the settings say about backslashes.
         string key = (text.Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
-        PreparedStatement again = preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
-        again.Definitions = text.Definitions;
-        bool isSame = text.Shape == 0 || DirectStatement.ShapeOf(again, again.Definitions) == text.Shape;
-        return isSame ? again : throw ResultColumn.TypeChanged();
+        return preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
     }
 
     private void PrepareAgain(string name, DirectText text)
     {
         try
         {
-            PrepareSame(name, text);
+            PreparedStatement again = Prepare(name, text);
+            again.Definitions = text.Definitions;
+            if (DirectStatement.ShapeOf(again, again.Definitions) != text.Shape)
+            {
+                throw ResultColumn.TypeChanged();
+            }
         }
         catch (DbException) when (text.Definitions != 0)
         {

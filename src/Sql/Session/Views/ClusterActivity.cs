@@ -14,7 +14,7 @@ internal sealed class ClusterActivity(
     private static readonly TimeSpan Freshness = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The reference is weak, so that an idle session keeps no answers.</summary>
-    private (long? Statement, long At, WeakReference<DirectWork> Work) asked;
+    private (long? Statement, long At, WeakReference<DirectWork> Work, string[] Silent) asked;
 
     /// <summary>A statement may hold a password, so only its user, the members of that role and admin see it.</summary>
     /// <param name="withDirectWork">True asks all instances, and blocks meanwhile.</param>
@@ -49,6 +49,7 @@ internal sealed class ClusterActivity(
     private static Dictionary<long, DirectActivity> BySession(DirectWork work) =>
         work.Clients.DistinctBy(client => client.SessionKey).ToDictionary(client => client.SessionKey);
 
+    /// <summary>A statement waits for a silent instance only once.</summary>
     private DirectWork Ask()
     {
         bool isSameStatement = asked.Statement == evaluation.StatementTimestamp;
@@ -57,9 +58,10 @@ internal sealed class ClusterActivity(
             return kept;
         }
 
-        DirectWork work = engine.IsStandby ? new() : engine.Options.ClusterFacts?.DirectWork(evaluation.Cancel) ?? new();
-        asked = (evaluation.StatementTimestamp, engine.Time.GetTimestamp(), new(work));
-        if (work.Silent.Count > 0 && !isSameStatement)
+        string[] silent = isSameStatement ? asked.Silent : [];
+        DirectWork work = engine.IsStandby ? new() : engine.Options.ClusterFacts?.DirectWork(silent, evaluation.Cancel) ?? new();
+        asked = (evaluation.StatementTimestamp, engine.Time.GetTimestamp(), new(work), [.. silent, .. work.Silent]);
+        if (work.Silent.Count > 0)
         {
             notices.Add(
                 NoticeSeverity.Warning, SqlStates.Warning,

@@ -25,6 +25,10 @@ public sealed class DirectActivityTests(DirectCluster cluster)
             $"idle, {read}, {instance}, default_2, t",
             await ShownAsync(client, "state, query, instance, replicaset, xact_start IS NULL AND state_change > query_start"));
 
+        await using var prepared = new NpgsqlCommand("SELECT 'only prepared'", client);
+        await prepared.PrepareAsync();
+        Assert.Equal($"idle, {read}", await ShownAsync(client, "state, query"));
+
         await RunAsync(client, "SELECT 'at home'");
         Assert.Equal("idle, SELECT 'at home'", await ShownAsync(client, "state, query, instance"));
     }
@@ -104,10 +108,12 @@ public sealed class DirectActivityTests(DirectCluster cluster)
 
         await own["i2"].PauseAsync();
         object? seen = await RunAsync(
-            watcher, "SELECT count(*) FROM pg_stat_activity LEFT JOIN pg_locks USING (pid) WHERE pid = pg_backend_pid()");
+            watcher,
+            "SELECT count(*) FROM generate_series(1, 3) n WHERE pg_sleep(0.15)::text = '' "
+                + "AND EXISTS (SELECT FROM pg_stat_activity LEFT JOIN pg_locks USING (pid) WHERE pid + n > 0)");
         await own["i2"].ResumeAsync();
 
-        Assert.Equal(1L, seen);
+        Assert.Equal(3L, seen);
         Assert.Equal(["WARNING direct statements may be missing from the result: no answer from i2"], warnings);
     }
 

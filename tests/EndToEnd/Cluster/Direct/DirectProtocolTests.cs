@@ -147,11 +147,12 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
     }
 
     [Theory]
-    [InlineData("ALTER TABLE {0} ALTER note TYPE int USING 7", "0A000")]
-    [InlineData("DROP TABLE {0}", "42P01")]
-    public async Task A_statement_that_has_changed_since_its_description_gives_no_rows(string change, string state)
+    [InlineData("ALTER TABLE {0} ALTER note TYPE int USING 7", "^E.*0A000")]
+    [InlineData("DROP TABLE {0}", "^E.*42P01")]
+    [InlineData("UPDATE {0} SET n = 5000000000", "(?s)^2D.*5000000000")]
+    public async Task A_statement_keeps_the_types_of_its_description(string change, string answer)
     {
-        string t = await cluster.TableAsync(", note text"), key = $"{cluster.Keys[0]}", read = $"SELECT note FROM {t} WHERE id = $1";
+        string t = await cluster.TableAsync(", note text"), key = $"{cluster.Keys[0]}", read = $"SELECT note, n FROM {t} WHERE id = $1";
         await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
@@ -165,7 +166,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
 
         await cluster.AtHomeAsync(change.Replace("{0}", t));
 
-        Assert.Matches($"^E.*{state}", await AskAsync(client, [.. Bind("", key, isBinary: true), .. Execute, .. Sync], limit.Token));
+        Assert.Matches(answer, await AskAsync(client, [.. Bind("", key), .. Execute, .. Sync], limit.Token));
         Assert.Matches("^T", await AskAsync(client, Query("SELECT 1"), limit.Token));
     }
 
