@@ -79,7 +79,8 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             direct.Counters.Count(counted);
         }
 
-        backoff.NoteHandOver(state?.Parts.Sum(part => part.Statements) ?? 0);
+        // Blocks at the home would hold a busy row for longer.
+        backoff.NoteHandOver(failed?.Reason == HomeReason.LockWait ? 0 : state?.Parts.Sum(part => part.Statements) ?? 0);
         string lastText = activity.Shown is { EndedAt: not null } last ? last.Query : "";
         SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt && lastText.Length == 0
             ? null

@@ -168,7 +168,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
         bool commits = block is null && request.MayWrite;
         reply = owner.IsHere ? reply : await places.SendAsync(owner.Address, request, commits).ConfigureAwait(false);
-        statement.NoteReply(isAnswered: reply.Answer is not null);
+        statement.NoteReply(reply.Answer is null ? reply.Reason : null);
         draws!.Pending.AddRange(reply.Drawn);
         block?.Note(owner, request, reply);
         return reply;

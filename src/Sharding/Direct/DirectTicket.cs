@@ -7,7 +7,7 @@ namespace Picodata.Sharding;
 /// <summary>The lease and the prepared parts as one direct statement has found them. Used by one thread at a time.</summary>
 internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuckets.Look atStart) : IDirectTicket
 {
-    /// <summary>As long as a direct statement waits for a lock.</summary>
+    /// <summary>A decision usually arrives sooner.</summary>
     private static readonly TimeSpan PreparedPatience = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Null without a lease, and while new definitions are on their way.</summary>

@@ -10,10 +10,15 @@ internal sealed class DirectBackoff
     /// <summary>At the client's instance: false when this run is not sent to its owner.</summary>
     public bool TryRoute() => !TrySkip(ref routesLeft);
 
-    /// <summary>Each run in a row that its owner leaves to the home doubles the number of runs that go there at once.</summary>
-    public void NoteReply(bool isAnswered)
+    /// <summary>
+    /// Each run in a row that its owner leaves to the home doubles the number of runs that go there at once. A lock wait does not count,
+    /// because runs at the home would only make the next waits longer.
+    /// </summary>
+    /// <param name="refusal">Null when the owner has answered.</param>
+    public void NoteReply(HomeReason? refusal)
     {
-        if (routesNext is var next && (next > 0 || !isAnswered))
+        bool isAnswered = refusal is null;
+        if (refusal != HomeReason.LockWait && routesNext is var next && (next > 0 || !isAnswered))
         {
             (routesLeft, routesNext) = isAnswered ? (0, 0) : (next, Math.Min((next * 2) + 1, MostRoutesSkipped));
         }

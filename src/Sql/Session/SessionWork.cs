@@ -55,6 +55,12 @@ internal sealed class SessionWork(
     /// <summary>Microseconds since 2000.</summary>
     public long StateChange { get; private set; } = evaluation.ClockTimestamp();
 
+    /// <summary>Null unless the session runs direct statements.</summary>
+    public DirectLimits? DirectLimits =>
+        evaluation.IsAway ? field ??= new DirectLimits(engine.Time, () => Cancel(CancelReason.StatementTimeout)) : null;
+
+    private TimeSpan StatementLimit => timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
+
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
     public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
@@ -141,7 +147,7 @@ internal sealed class SessionWork(
 
         memory.Limit = engine.Parameters.StatementMemoryLimit;
         values.Begin(memory.Limit);
-        TimeSpan most = timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
+        TimeSpan most = StatementLimit;
         if (most > TimeSpan.Zero)
         {
             limit = engine.Time.CreateTimer(_ => Cancel(CancelReason.StatementTimeout), null, most, Timeout.InfiniteTimeSpan);
@@ -183,7 +189,7 @@ internal sealed class SessionWork(
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     public async ValueTask WaitLockAsync(Task wait)
     {
-        TimeSpan most = evaluation.IsAway ? DirectSession.LockPatience : timeouts.Lock;
+        TimeSpan most = DirectLimits?.BeginWait(timeouts.Lock, StatementLimit) ?? timeouts.Lock;
         IsWaitingForLock = true;
 
         // a prepared transaction may have been forgotten, and no session shows for it
@@ -201,6 +207,7 @@ internal sealed class SessionWork(
         finally
         {
             IsWaitingForLock = false;
+            DirectLimits?.EndWait();
         }
     }
 

@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Plans and runs direct statements for a client's session on another instance (docs/internals/direct.md).
-/// It reports only successes. A statement that fails, waits or takes long is rolled back and left to the home,
+/// It reports only successes. A statement that fails, or waits or runs for long, is rolled back and left to the home,
 /// which has the errors, the lock queues and the means to cancel.
 /// </summary>
 internal sealed class DirectSession(
@@ -18,9 +18,6 @@ internal sealed class DirectSession(
     SessionPlans plans, StatementRunner runner, TransactionControl control, TransactionUndo undo, StatementRights rights,
     DirectAdmission admission, DirectSettings settings, byte[] profile) : IDirectSession
 {
-    /// <summary>Another direct statement releases a row much sooner.</summary>
-    public static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(10);
-
     private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "merge", "with", "/*", "--"];
 
     /// <summary>No cancel reaches a direct statement. A block also has to reach the home before the lease can run out.</summary>
@@ -216,9 +213,6 @@ internal sealed class DirectSession(
     private static bool IsLeftToHome(Exception error) =>
         error is DbException or OperationCanceledException or InsufficientExecutionStackException or OutOfMemoryException;
 
-    private ITimer CancelAfter(TimeSpan limit) =>
-        engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, limit, Timeout.InfiniteTimeSpan);
-
     private HomeReason ReasonOf(Exception error) => error switch
     {
         OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded } =>
@@ -260,13 +254,14 @@ internal sealed class DirectSession(
     {
         await PoolThread.Anew;
         work.Begin(null);
-        using ITimer limit = CancelAfter(LongestDirectRun);
+        work.DirectLimits!.Begin(LongestDirectRun);
         try
         {
             return text is null ? plans.NormalizedPlan() : PlanAsWritten(text);
         }
         finally
         {
+            work.DirectLimits.End();
             work.End();
         }
     }
@@ -321,7 +316,7 @@ internal sealed class DirectSession(
         evaluation.NeedsHome = false;
         work.Begin(null);
         evaluation.StatementTimestamp = transaction.InBlock ? evaluation.StatementTimestamp : evaluation.TransactionTimestamp;
-        using ITimer? limit = plan.IsBrief ? null : CancelAfter(longest);
+        work.DirectLimits!.Begin(plan.IsBrief ? null : longest);
         try
         {
             login.Recognize();
@@ -356,6 +351,7 @@ internal sealed class DirectSession(
         {
             admission.End();
             notices.Clear();
+            work.DirectLimits.End();
             work.End();
         }
     }

@@ -75,7 +75,7 @@ public sealed class DirectStatement : IPreparedStatement
     public HomeReason ReasonToSkip => Plan.Keyed!.LikelyRefusal ?? HomeReason.Repeated;
 
     /// <inheritdoc cref="DirectBackoff.NoteReply"/>
-    public void NoteReply(bool isAnswered) => Plan.Backoff.NoteReply(isAnswered);
+    public void NoteReply(HomeReason? refusal) => Plan.Backoff.NoteReply(refusal);
 
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>

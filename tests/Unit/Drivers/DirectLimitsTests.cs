@@ -1,0 +1,85 @@
+using Picodata.Harness;
+using Picodata.Sql;
+using Xunit;
+
+namespace Picodata.Unit.Drivers;
+
+/// <summary>How long a direct statement may run and wait.</summary>
+public sealed class DirectLimitsTests
+{
+    private readonly ManualTime time = new();
+    private readonly DirectLimits limits;
+    private bool hasExpired;
+
+    public DirectLimitsTests() => limits = new DirectLimits(new Stamps(time), () => hasExpired = true);
+
+    [Fact]
+    public void A_lock_wait_does_not_count_as_running()
+    {
+        limits.Begin(Ms(100));
+        time.Advance(Ms(60));
+        limits.BeginWait();
+        time.Advance(Ms(200));
+        limits.EndWait();
+        time.Advance(Ms(39));
+        Assert.False(hasExpired);
+
+        time.Advance(Ms(2));
+        Assert.True(hasExpired);
+    }
+
+    [Fact]
+    public void The_waits_of_one_statement_share_their_limit()
+    {
+        limits.Begin(null);
+        Assert.Equal(Ms(250), Wait(200));
+        Assert.Equal(Ms(50), Wait(60));
+        Assert.InRange(Wait(0), TimeSpan.FromTicks(1), Ms(1));
+        limits.End();
+
+        limits.Begin(null);
+        Assert.Equal(Ms(250), Wait(0));
+    }
+
+    [Fact]
+    public void A_wait_takes_a_quarter_of_the_shortest_timeout()
+    {
+        limits.Begin(null);
+        Assert.Equal(Ms(25), limits.BeginWait(Ms(400), TimeSpan.Zero, Ms(100)));
+    }
+
+    [Fact]
+    public void Lock_waits_send_no_run_of_their_plan_to_the_home()
+    {
+        var backoff = new DirectBackoff();
+        Assert.All(Enumerable.Range(0, 5), _ => Assert.True(IsTriedAfter(HomeReason.LockWait)));
+        Assert.Equal((true, false), (IsTriedAfter(HomeReason.OtherRows), IsTriedAfter(HomeReason.OtherRows)));
+
+        bool IsTriedAfter(HomeReason refusal)
+        {
+            backoff.NoteReply(refusal);
+            return backoff.TryRoute();
+        }
+    }
+
+    private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
+
+    private TimeSpan Wait(int milliseconds)
+    {
+        TimeSpan most = limits.BeginWait();
+        time.Advance(Ms(milliseconds));
+        limits.EndWait();
+        return most;
+    }
+
+    /// <summary>The manual clock, whose own timestamps are real ones.</summary>
+    private sealed class Stamps(ManualTime time) : TimeProvider
+    {
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => time.GetUtcNow().UtcTicks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            time.CreateTimer(callback, state, dueTime, period);
+    }
+}
