@@ -8,7 +8,7 @@ namespace Picodata.Bench;
 /// </summary>
 internal sealed class ScaleOutRun(string root, int seconds)
 {
-    private const int ClientsPerReplicaset = 8, WarmSeconds = 3;
+    private const int ClientsPerReplicaset = 8, WarmSeconds = 1;
 
     private static readonly Workload[] Workloads =
         [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read];
@@ -91,7 +91,7 @@ internal sealed class ScaleOutRun(string root, int seconds)
         try
         {
             // Statements are prepared and planned during the first period.
-            await RepeatAsync(workload, clients, WarmSeconds);
+            await RepeatAsync(workload, clients, WarmSeconds + instances.Length);
             Dictionary<string, double> before = await atHome.CountAsync();
             ClusterUsage busy = await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds));
             string reasons = HomeTransactions.Describe(before, await atHome.CountAsync(), clients.Sum(client => client.Transactions));

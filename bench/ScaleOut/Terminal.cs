@@ -16,6 +16,9 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>Transactions that have ended as the workload intended.</summary>
     public long Transactions { get; private set; }
 
+    /// <summary>The transactions that it has begun since it connected.</summary>
+    public long Begun { get; private set; }
+
     /// <summary>Transactions that were lost to a deadlock or a serialization failure.</summary>
     public long Conflicts { get; private set; }
 
@@ -36,6 +39,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
         {
             try
             {
+                Begun++;
                 await workload.Run(this);
                 Transactions++;
             }

@@ -7,6 +7,9 @@ internal static class TpccTransactions
 {
     private const string District = "w = $1 AND d = $2";
 
+    /// <summary>A client begins with three transactions of each kind, so that it prepares its statements during the warm-up.</summary>
+    private static readonly int[] FirstOfKinds = [0, 45, 88, 92, 96];
+
     public static Workload Mix { get; } = new("TPC-C", RunAsync, Conditions);
 
     private static async Task RunAsync(Terminal client)
@@ -14,7 +17,7 @@ internal static class TpccTransactions
         int district = client.Random.Next(Districts) + 1;
         bool commits = true;
         await client.QueryAsync("BEGIN");
-        switch (client.Random.Next(100))
+        switch (client.Begun <= 3 * FirstOfKinds.Length ? FirstOfKinds[client.Begun % FirstOfKinds.Length] : client.Random.Next(100))
         {
             case < 45:
                 commits = await NewOrderAsync(client, district);
