@@ -55,6 +55,9 @@ internal sealed class SessionWork(
     /// <summary>Microseconds since 2000.</summary>
     public long StateChange { get; private set; } = evaluation.ClockTimestamp();
 
+    /// <summary>True when the last <see cref="NoteAttempt"/> has announced a statement that its client is waiting for.</summary>
+    public bool FollowsAttempt { get; private set; }
+
     /// <summary>Null unless the session runs direct statements.</summary>
     public DirectLimits? DirectLimits =>
         evaluation.IsAway ? field ??= new DirectLimits(engine.Time, () => Cancel(CancelReason.StatementTimeout)) : null;
@@ -84,6 +87,7 @@ internal sealed class SessionWork(
     public void NoteAttempt(TimeSpan length, string lastText)
     {
         LastQuery = lastText.Length > 0 ? lastText : LastQuery;
+        FollowsAttempt = length > TimeSpan.Zero;
         lock (gate)
         {
             missedCancel = (null, missedCancel.IsDue || (missedCancel.At is { } at && engine.Time.GetElapsedTime(at) <= length));

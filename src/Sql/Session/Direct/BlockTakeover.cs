@@ -44,6 +44,11 @@ internal sealed class BlockTakeover(
             work.End();
         }
 
+        if (loss is null && work.FollowsAttempt)
+        {
+            work.PassCancelOn();
+        }
+
         Task<IAdoptedPart> AdoptAsync(BlockPart part, int[] savepoints) =>
             transaction.EnsureElsewhere(engine.Options.Shards!).AdoptAsync(part.Owner, block.Id, part.Statements, savepoints, work.Token);
     }

@@ -20,6 +20,8 @@ internal sealed class DirectLimits(TimeProvider time, Action expire)
     private TimeSpan runLeft, waited;
     private long changedAt;
 
+    public bool HasWaited => waited > TimeSpan.Zero;
+
     /// <summary>Begins a statement or its planning.</summary>
     /// <param name="longest">Its time apart from lock waits; null for no limit.</param>
     public void Begin(TimeSpan? longest)

@@ -332,9 +332,10 @@ internal sealed class DirectSession(
             notices.SendTo(output);
             output.CommandComplete(tag);
 
-            // A value may have widened its column, which is DDL. The ticket is asked last.
+            // A value may have widened its column, which is DDL. The ticket is asked last. A wait for a holder that commits in two
+            // phases outlasts it.
             bool isDone = !evaluation.NeedsHome && !transaction.HasDdl && !control.HasDeferredWork && settings.TryKeep();
-            Reason = isDone ? HomeReason.OtherRows : HomeReason.Function;
+            Reason = !isDone ? HomeReason.Function : work.DirectLimits.HasWaited ? HomeReason.LockWait : HomeReason.OtherRows;
             return isDone;
         }
         catch (Exception error) when (IsLeftToHome(error))

@@ -30,6 +30,28 @@ public sealed class EarlyCancelTests
         await session.BindAsync("portal", "other", [], [], default);
     }
 
+    [Theory]
+    [InlineData(true, 250, SqlStates.QueryCanceled)]
+    [InlineData(false, 250, SqlStates.QueryCanceled)]
+    [InlineData(true, 0, null)]
+    public async Task A_cancel_during_a_hand_over_ends_the_statement_that_has_caused_it(bool hasBlock, int attemptMs, string? state)
+    {
+        var clock = new CancellingClock();
+        await using SqlServer server = await SqlServer.StartAsync(clock: clock);
+        ISqlSession session = server.Engine.OpenSession(new SessionOptions("admin", "postgres", IsAdminSocket: true));
+        await using var client = new SqlClient(session);
+
+        clock.Session = hasBlock ? null : session;
+        session.ReplaceUnnamed(new DirectText("select 1", []), told: null);
+        session.NoteAttempt(TimeSpan.FromMilliseconds(attemptMs), "");
+        clock.Session = session;
+        await (hasBlock ? session.TakeOverAsync(new BlockState(Guid.NewGuid(), DateTimeOffset.UnixEpoch, null)) : default);
+        clock.Session = null;
+
+        Exception? error = await Record.ExceptionAsync(async () => await session.ParseAsync("next", "select 2", [], default));
+        Assert.Equal(state, (error as DbException)?.SqlState);
+    }
+
     [Fact]
     public async Task A_deferred_trigger_at_Sync_can_be_cancelled()
     {
