@@ -264,17 +264,15 @@ public sealed class TableDef : Relation
 
     public Distribution Distribution { get; init; } = Distribution.Global;
 
-    /// <summary>Tier that a sharded table is in: the one that it was made in, or the default tier in a cluster that has no such tier.</summary>
-    public string Tier { get; init; } = "default";
+    public TablePlace Place { get; init; } = TablePlace.Default;
 
-    /// <summary>False for a table that was made in another tier, whose name a script must say.</summary>
-    public bool IsInDefaultTier { get; init; } = true;
+    public string Tier => Place.Tier;
 
-    /// <summary>Buckets of the tier that a sharded table is in.</summary>
-    public int BucketCount { get; init; } = 3000;
+    public bool IsInDefaultTier => Place.IsInDefaultTier;
 
-    /// <summary>Where all rows of a placed table belong, whatever its tier (docs/internals/placement.md). Null for others.</summary>
-    public string? Replicaset { get; init; }
+    public int BucketCount => Place.BucketCount;
+
+    public string? Replicaset => Place.Replicaset;
 
     /// <summary>The columns whose values choose the replicaset of a direct statement. A placed table needs none.</summary>
     internal IReadOnlyList<int> RoutingKey => Replicaset is null ? Distribution.Columns : [];

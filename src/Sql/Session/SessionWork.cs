@@ -30,9 +30,7 @@ internal sealed class SessionWork(
     private CancelReason reason;
     private ITimer? limit;
     private bool isAbandoned;
-
-    /// <summary>The timestamp of the last cancel between calls, and whether it was meant for the next call.</summary>
-    private (long? At, bool IsDue) missedCancel;
+    private MissedCancel missedCancel;
 
     /// <summary>Of the running call.</summary>
     public CancellationToken Token => source.Token;
@@ -55,8 +53,8 @@ internal sealed class SessionWork(
     /// <summary>Microseconds since 2000.</summary>
     public long StateChange { get; private set; } = evaluation.ClockTimestamp();
 
-    /// <summary>True when the last <see cref="NoteAttempt"/> has announced a statement that its client is waiting for.</summary>
-    public bool FollowsAttempt { get; private set; }
+    /// <inheritdoc cref="MissedCancel.FollowsAttempt"/>
+    public bool FollowsAttempt => missedCancel.FollowsAttempt;
 
     /// <summary>Null unless the session runs direct statements.</summary>
     public DirectLimits? DirectLimits =>
@@ -71,8 +69,11 @@ internal sealed class SessionWork(
     {
         lock (gate)
         {
-            missedCancel.At = !IsRunning && why == CancelReason.User ? engine.Time.GetTimestamp() : missedCancel.At;
-            if (IsRunning && reason == CancelReason.None)
+            if (!IsRunning && why == CancelReason.User)
+            {
+                missedCancel.NoteArrival(engine.Time);
+            }
+            else if (IsRunning && reason == CancelReason.None)
             {
                 reason = why;
                 ending.IsWanted = true;
@@ -87,10 +88,9 @@ internal sealed class SessionWork(
     public void NoteAttempt(TimeSpan length, string lastText)
     {
         LastQuery = lastText.Length > 0 ? lastText : LastQuery;
-        FollowsAttempt = length > TimeSpan.Zero;
         lock (gate)
         {
-            missedCancel = (null, missedCancel.IsDue || (missedCancel.At is { } at && engine.Time.GetElapsedTime(at) <= length));
+            missedCancel.NoteAttempt(length, engine.Time);
         }
     }
 
@@ -99,7 +99,11 @@ internal sealed class SessionWork(
     {
         lock (gate)
         {
-            missedCancel.IsDue |= reason == CancelReason.User;
+            if (reason == CancelReason.User)
+            {
+                missedCancel.MakeDue();
+            }
+
             return reason == CancelReason.User;
         }
     }
@@ -121,8 +125,7 @@ internal sealed class SessionWork(
         bool isCancelled;
         lock (gate)
         {
-            (IsRunning, isCancelled) = (true, missedCancel.IsDue && !precedesStatement);
-            missedCancel.IsDue &= precedesStatement;
+            (IsRunning, isCancelled) = (true, !precedesStatement && missedCancel.Take());
             if (reason != CancelReason.None)
             {
                 reason = CancelReason.None;

@@ -48,10 +48,7 @@ internal static class ReachedTables
             Checks = stored.Checks,
             PrimaryKeyName = stored.PrimaryKeyName,
             Distribution = stored.Distribution,
-            Tier = stored.Tier,
-            IsInDefaultTier = stored.IsInDefaultTier,
-            BucketCount = stored.BucketCount,
-            Replicaset = stored.Replicaset,
+            Place = stored.Place,
             IsUnlogged = stored.IsUnlogged,
             AwaitedBackup = stored.AwaitedBackup,
         };
