@@ -218,6 +218,11 @@ public sealed class PlacedDatabaseTests : IAsyncLifetime
                         await block.CommitAsync(CancellationToken.None);
                         acknowledged.Add(token);
                     }
+                    else
+                    {
+                        // Disposal would roll back too, but hide the loss of the connection.
+                        await block.RollbackAsync(CancellationToken.None);
+                    }
                 }
             }
             catch (NpgsqlException failure) when (failure.SqlState is null or ['0', '8', ..] or ['4', '0', ..] or "57P01" or "57P03")
