@@ -67,6 +67,7 @@ public sealed class SpreadCorpusTests
     [Theory]
     [InlineData("foreign-keys.txt")]
     [InlineData("partial-indexes.txt")]
+    [Trait("speed", "slow")]
     public async Task Scripts_give_the_same_outputs_in_a_placed_database(string file)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);

@@ -19,6 +19,7 @@ public sealed class SpreadJoinTests
     [Theory]
     [InlineData(null)]
     [InlineData(0.0)]
+    [Trait("speed", "slow")]
     public async Task Joins_of_placed_tables_give_the_same_rows_while_the_tables_move(double? leastExchanged)
     {
         await using SpreadPlaces one = await SpreadPlaces.OpenAsync(1);

@@ -14,7 +14,7 @@ public sealed record DirectWork
 }
 
 /// <summary>A client's running or last direct statement. The times are by the clock of the client's instance.</summary>
-/// <param name="SessionKey">The session's <see cref="ISqlSession.DirectKey"/>.</param>
+/// <param name="SessionKey">The random number that names its session between instances.</param>
 public readonly record struct DirectActivity(long SessionKey, string Query, DateTimeOffset StartedAt)
 {
     /// <summary>Null while it runs.</summary>
