@@ -66,7 +66,13 @@ public sealed class RestoreTableTests : IDisposable
         string[] command = ["restore", "--path", Shelf, "--peer", cluster["i1"].IprotoAddress, "--table", "accounts", "--as", "accounts_before"];
         foreach (string signal in new[] { "INT", "KILL" })
         {
-            using Process process = Process.Start(new ProcessStartInfo(InstanceProcess.Program, command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
+            // A shell starts background jobs with SIGINT ignored, and the program would inherit that.
+            using Process process = Process.Start(new ProcessStartInfo("env", ["--default-signal=INT", InstanceProcess.Program, .. command])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
             process.StandardInput.Close();
             await cluster.UntilAsync("rows are being loaded", async () => await cluster.AskAsync(Working) is 1L);
             using (Process kill = Process.Start("/bin/sh", ["-c", $"kill -{signal} {process.Id}"]))
