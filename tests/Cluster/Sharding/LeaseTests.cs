@@ -151,6 +151,19 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public async Task A_statement_does_not_commit_when_a_table_lock_has_come_and_gone_before_its_own()
+    {
+        await using SpreadBank bank = await StartAsync(Patience);
+        await NotCommittedAsync(bank, async rows =>
+        {
+            (await LockTableAsync(bank, TableLockMode.ShareWrite)).Dispose();
+            await Poll.UntilAsync(() => bank.Places["east"].Direct.HasAllTables, pauseMs: 1);
+            await (Insert(rows).Wait ?? Task.CompletedTask);
+            return Insert(rows).Outcome is WriteOutcome.Done or WriteOutcome.Duplicate ? default : throw new InvalidOperationException();
+        });
+    }
+
+    [Fact]
     public async Task The_source_of_a_move_does_not_read_by_its_old_map()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(1));

@@ -13,7 +13,8 @@ public sealed class SpreadPlantedBugTests
     {
         [nameof(PlantedBugs.ForgetsInheritedLeases)] = new LeaseTests().A_new_primary_of_the_home_waits_for_the_leases_of_the_old_one,
         [nameof(PlantedBugs.IgnoresGapOfLease)] = new LeaseTests().A_statement_does_not_commit_after_a_gap_in_the_lease,
-        [nameof(PlantedBugs.IgnoresEndedClaims)] = new LeaseTests().A_statement_does_not_commit_when_its_bucket_has_moved_before_its_lock,
+        [nameof(PlantedBugs.IgnoresEndedClaims)] =
+            new LeaseTests().A_statement_does_not_commit_when_a_table_lock_has_come_and_gone_before_its_own,
         [nameof(PlantedBugs.BlockOutlivesLease)] = new DirectBlockTests().A_block_whose_lease_has_run_out_is_neither_committed_nor_adopted,
         [nameof(PlantedBugs.ConfirmsWithoutLock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
         [nameof(PlantedBugs.AcceptsOldDefinitions)] = new LeaseTests().No_statement_begins_before_the_owner_has_what_was_announced,
