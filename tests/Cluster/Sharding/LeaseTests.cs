@@ -138,30 +138,12 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public async Task A_statement_does_not_commit_when_its_bucket_has_moved_before_its_lock()
-    {
-        await using SpreadBank bank = await StartAsync(Patience);
-        await NotCommittedAsync(bank, async rows =>
-        {
-            await bank.MoveAsync(Table, "west", bucket => bucket == Bucket);
-            await Poll.UntilAsync(() => bank.Places["east"].Direct.HasAllTables, pauseMs: 1);
-            await (Insert(rows).Wait ?? Task.CompletedTask);
-            return Insert(rows).Outcome is WriteOutcome.Done or WriteOutcome.Duplicate ? default : throw new InvalidOperationException();
-        });
-    }
+    public Task A_statement_does_not_commit_when_its_bucket_has_moved_before_its_lock() =>
+        NotCommittedAfterClaimAsync(bank => bank.MoveAsync(Table, "west", bucket => bucket == Bucket));
 
     [Fact]
-    public async Task A_statement_does_not_commit_when_a_table_lock_has_come_and_gone_before_its_own()
-    {
-        await using SpreadBank bank = await StartAsync(Patience);
-        await NotCommittedAsync(bank, async rows =>
-        {
-            (await LockTableAsync(bank, TableLockMode.ShareWrite)).Dispose();
-            await Poll.UntilAsync(() => bank.Places["east"].Direct.HasAllTables, pauseMs: 1);
-            await (Insert(rows).Wait ?? Task.CompletedTask);
-            return Insert(rows).Outcome is WriteOutcome.Done or WriteOutcome.Duplicate ? default : throw new InvalidOperationException();
-        });
-    }
+    public Task A_statement_does_not_commit_when_a_table_lock_has_come_and_gone_before_its_own() =>
+        NotCommittedAfterClaimAsync(async bank => (await LockTableAsync(bank, TableLockMode.ShareWrite)).Dispose());
 
     [Fact]
     public async Task The_source_of_a_move_does_not_read_by_its_old_map()
@@ -287,6 +269,19 @@ public sealed class LeaseTests
         Transaction locker = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         await (locker.LockTable(Table.SpaceId, mode).Wait ?? Task.CompletedTask).WaitAsync(Patience);
         return locker;
+    }
+
+    /// <summary>A claim begins and ends after a statement has begun, and before it takes its lock.</summary>
+    private static async Task NotCommittedAfterClaimAsync(Func<SpreadBank, Task> claim)
+    {
+        await using SpreadBank bank = await StartAsync(Patience);
+        await NotCommittedAsync(bank, async rows =>
+        {
+            await claim(bank);
+            await Poll.UntilAsync(() => bank.Places["east"].Direct.HasAllTables, pauseMs: 1);
+            await (Insert(rows).Wait ?? Task.CompletedTask);
+            return Insert(rows).Outcome is WriteOutcome.Done or WriteOutcome.Duplicate ? default : throw new InvalidOperationException();
+        });
     }
 
     /// <summary>Offers a statement to "east" until it has run to its end there. It must not be committed.</summary>
