@@ -9,7 +9,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>
 /// Clumsy, greedy and broken clients at random, beside one that behaves, on an instance with 2 GB of memory: the one hardly notices, and when the others are gone so is what they took.
-/// The seed is in the message of a failure.
+/// The seed is in the message of a failure, and <c>PICODATA_SEED</c> sets that of the long test.
 /// </summary>
 public sealed class BadNeighboursTests : IDisposable
 {
@@ -39,7 +39,7 @@ public sealed class BadNeighboursTests : IDisposable
 
     [Fact]
     [Trait("speed", "slow")]
-    public Task One_client_costs_the_others_little() => RunAsync(TimeSpan.FromMinutes(1), 1, mostMilliseconds: 1000, mostGrowth: 1);
+    public Task One_client_costs_the_others_little() => RunAsync(TimeSpan.FromMinutes(1), 1, mostMilliseconds: 1000, isWarm: false);
 
     [Fact]
     public async Task A_statement_ends_when_its_client_has_gone()
@@ -65,18 +65,19 @@ public sealed class BadNeighboursTests : IDisposable
         $"{running} statements run", seconds: 30);
 
     /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The everyday run shares its machine with other tests.</param>
-    /// <param name="mostGrowth">Part of the instance's memory that may be left over. In a few seconds the runtime does not give back all.</param>
-    private async Task RunAsync(TimeSpan length, int seed, double mostMilliseconds, double mostGrowth)
+    /// <param name="isWarm">
+    /// The runtime compiles code that runs often a second time, and that stays in memory. A warm instance has done so before its memory
+    /// is first measured, and may grow by a tenth. A cold one may double.
+    /// </param>
+    private async Task RunAsync(TimeSpan length, int seed, double mostMilliseconds, bool isWarm)
     {
         using InstanceProcess instance = InstanceProcess.Planned(directory.Sub("i1"), []);
         instance.Environment["DOTNET_GCHeapHardLimit"] = HeapLimit.ToString("x", CultureInfo.InvariantCulture);
         await instance.StartAgainAsync();
         await instance.ScalarAsync($"CREATE TABLE watch (id INT PRIMARY KEY, v INT); CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
 
-        // The runtime compiles code that runs often a second time, and that stays in memory.
-        bool isLong = length > TimeSpan.FromMinutes(10);
-        await PlayAsync(instance, TimeSpan.FromSeconds(isLong ? 60 : 4), seed + 1, Neighbours);
-        long before = await SettledMemoryAsync(instance, 0, TimeSpan.FromSeconds(isLong ? 60 : 12));
+        await PlayAsync(instance, TimeSpan.FromSeconds(isWarm ? 60 : 4), seed + 1, Neighbours);
+        long before = await SettledMemoryAsync(instance, 0, TimeSpan.FromSeconds(isWarm ? 60 : 12));
         string terms = Elections(instance);
 
         (double alone, _, _) = await PlayAsync(instance, TimeSpan.FromSeconds(2), seed, neighbours: 0);
@@ -84,7 +85,8 @@ public sealed class BadNeighboursTests : IDisposable
         string told = $"seed {seed}: {asked} statements, 99 % within {slow:F0} ms ({alone:F0} ms when alone); memory {before >> 20} MB, at most {peak >> 20} MB";
         Assert.False(instance.HasExited, $"{told}; its log: {instance.LogTail()}");
         await UntilAsync(instance, running: 0);
-        long wanted = (long)(before * (1 + mostGrowth)), after = await SettledMemoryAsync(instance, wanted, TimeSpan.FromSeconds(60));
+        long wanted = before + (isWarm ? before / 10 : before);
+        long after = await SettledMemoryAsync(instance, wanted, TimeSpan.FromSeconds(60));
         told += $", {after >> 20} MB after it";
         TestContext.Current.TestOutputHelper?.WriteLine(told);
         Assert.Equal(terms, Elections(instance));
@@ -204,7 +206,10 @@ public sealed class BadNeighboursTests : IDisposable
         public async Task One_client_costs_the_others_little_for_an_hour()
         {
             using var tests = new BadNeighboursTests();
-            await tests.RunAsync(Soak.Minutes(60), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
+            int seed = Environment.GetEnvironmentVariable("PICODATA_SEED") is { } given
+                ? int.Parse(given, CultureInfo.InvariantCulture)
+                : Environment.TickCount;
+            await tests.RunAsync(Soak.Minutes(60), seed, mostMilliseconds: 100, isWarm: true);
         }
     }
 }
