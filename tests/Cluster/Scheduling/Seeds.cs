@@ -50,7 +50,7 @@ internal sealed record Seeds(int First, int Count)
             RedirectStandardError = true,
 
             // With one processor the runtime would delay optimized code tenfold.
-            Environment = { [Simulator.Processors] = "1", ["DOTNET_TC_DelaySingleProcMultiplier"] = "1", ["DOTNET_TieredPGO"] = "0" },
+            Environment = { [Simulator.Processors] = "1", ["DOTNET_TC_DelaySingleProcMultiplier"] = "1" },
         };
         using Process process = Process.Start(start)!;
         try
