@@ -83,14 +83,15 @@ internal sealed class SessionParts
     /// <summary>Closes a client's session: rolls its transaction back and releases everything that it holds.</summary>
     public void Close()
     {
-        if (isClosed)
+        if (!Interlocked.Exchange(ref isClosed, true))
         {
-            return;
+            core.Engine.Sessions.Close(core.Login, Release);
         }
+    }
 
-        isClosed = true;
+    private void Release()
+    {
         core.Clock.End();
-        core.Engine.Sessions.Forget(core.Login.ProcessId);
         Portals.CloseAll(true);
         Undo.GiveUp();
         core.Statements.Clear();
@@ -102,8 +103,6 @@ internal sealed class SessionParts
         {
             core.Engine.TemporarySchemas.DropTemporary(core.Login.OwnSchema.Oid);
         }
-
-        core.Login.MarkClosed();
     }
 
     /// <summary>Gives SQL functions their ways into the session.</summary>

@@ -241,11 +241,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Sessions.ForgetExpiry();
         await Direct.CloseAsync().ConfigureAwait(false);
         await TemporarySchemas.StopDroppingAsync().ConfigureAwait(false);
-        foreach (SqlSession session in Sessions.All)
-        {
-            await session.DisposeAsync().ConfigureAwait(false);
-        }
-
+        await Sessions.CloseAllAsync().ConfigureAwait(false);
         Named.Close();
         Plans.ClearForNewCatalog();
     }

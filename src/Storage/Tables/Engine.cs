@@ -255,6 +255,7 @@ internal sealed partial class Engine : IDisposable
         }
 
         FreeGarbage(view);
+        Arena.RemoveReader();
     }
 
     internal void CloseView(ReadView view)
@@ -270,6 +271,7 @@ internal sealed partial class Engine : IDisposable
         }
 
         FreeGarbage(view);
+        Arena.RemoveReader();
     }
 
     /// <summary>Outside of the gate: frees what closing a view left, and dropped trees.</summary>
@@ -380,18 +382,7 @@ internal sealed partial class Engine : IDisposable
         }
     }
 
-    private bool IsHeldSince(long sequence)
-    {
-        foreach (Transaction holder in Locks.Holders)
-        {
-            if (holder.HolderSequence <= sequence)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private bool IsHeldSince(long sequence) => Locks.Holders.Any(holder => holder.HolderSequence <= sequence);
 
     /// <summary>The change of a space is durable: trees of the old version that the new one does not share go.</summary>
     private void RetireReplaced(SchemaStep change, long epoch)

@@ -75,6 +75,7 @@ internal sealed partial class Engine
             loanView = null;
             epochs.Close(shown);
             epochs.FreeAll(shown.Garbage);
+            Arena.RemoveReader();
         }
     }
 

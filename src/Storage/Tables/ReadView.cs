@@ -4,7 +4,8 @@ namespace Picodata.Storage;
 
 /// <summary>
 /// An image of all spaces at one commit. Opening costs a copy of the roots; while it is open, writers copy the nodes that they
-/// change. Any thread may read; closing is thread-safe. Rows are valid until it is closed.
+/// change. Any thread may read; closing is thread-safe. Rows are valid until it is closed,
+/// even if the engine is disposed of first.
 /// </summary>
 internal sealed class ReadView : IDisposable
 {
@@ -68,6 +69,7 @@ internal sealed class ReadView : IDisposable
             roots = new nint[count + 16];
         }
 
+        engine.Arena.AddReader();
         source.AsSpan(0, count).CopyTo(roots);
         slots = count;
         Catalog = catalog;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Picodata.Core;
 
 namespace Picodata.Storage;
 
@@ -14,7 +15,8 @@ namespace Picodata.Storage;
 /// Invariants:
 /// A1 a slab lies at a multiple of its size, so that a block finds its slab by its address;
 /// A2 <see cref="UsedBytes"/> is the sum of the classes of all blocks that are in use, exactly;
-/// A3 an empty slab goes back to the system unless it is the only one with room in its class.
+/// A3 an empty slab goes back to the system unless it is the only one with room in its class;
+/// A4 disposal frees the memory only after the last reader has left, and admits no new one.
 /// Thread-safe: one short lock of its own, which nests inside every other lock.
 /// </summary>
 internal sealed unsafe class RowArena : IDisposable
@@ -24,6 +26,9 @@ internal sealed unsafe class RowArena : IDisposable
     private const int SlabHeader = 64;
     private const int MaxBlock = 64 << 10;
 
+    /// <summary>The bit of <see cref="readers"/> that disposal sets.</summary>
+    private const int Closed = int.MinValue;
+
     private static readonly int[] ClassSizes = MakeClasses();
     private static readonly byte[] ClassOf = MakeClassTable(ClassSizes);
 
@@ -32,6 +37,7 @@ internal sealed unsafe class RowArena : IDisposable
     private readonly HashSet<nint> slabs = [];
     private readonly HashSet<nint> large = [];
     private long usedBytes;
+    private int readers;
     private bool disposed;
 
     ~RowArena() => Free();
@@ -108,10 +114,36 @@ internal sealed unsafe class RowArena : IDisposable
         }
     }
 
+    /// <summary>Keeps the memory valid until <see cref="RemoveReader"/>. Throws 08006 after disposal.</summary>
+    public void AddReader()
+    {
+        int seen;
+        do
+        {
+            seen = Volatile.Read(ref readers);
+            if ((seen & Closed) != 0)
+            {
+                throw new DbException(SqlStates.ConnectionFailure, "this instance has closed its data", hint: "connect again");
+            }
+        }
+        while (Interlocked.CompareExchange(ref readers, seen + 1, seen) != seen);
+    }
+
+    public void RemoveReader()
+    {
+        if (Interlocked.Decrement(ref readers) == Closed)
+        {
+            Dispose();
+        }
+    }
+
     public void Dispose()
     {
-        Free();
-        GC.SuppressFinalize(this);
+        if ((Interlocked.Or(ref readers, Closed) & ~Closed) == 0)
+        {
+            Free();
+            GC.SuppressFinalize(this);
+        }
     }
 
     private byte* AllocateLarge(int size)

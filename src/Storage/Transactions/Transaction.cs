@@ -581,8 +581,8 @@ public sealed unsafe partial class Transaction : IDisposable
         }
 
         versions?.FreeRetired();
-        CloseView();
         engine.FreeGarbage(null);
+        CloseView();
     }
 
     private void CloseView()

@@ -16,6 +16,10 @@ internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare cl
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
 
     private readonly ConcurrentDictionary<int, SqlSession> sessions = new();
+
+    /// <summary>The ends of sessions that are no longer listed, but may still use the database.</summary>
+    private readonly ConcurrentDictionary<SessionLogin, Task> closing = new();
+
     private readonly ConcurrentDictionary<uint, MemoryShare> sharesOfUsers = new();
     private readonly Lock expiring = new();
     private ITimer? expiry;
@@ -36,6 +40,34 @@ internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare cl
     public void Add(SqlSession session) => sessions[session.ProcessId] = session;
 
     public void Forget(int processId) => sessions.TryRemove(processId, out _);
+
+    /// <summary>Stops listing and counting a session, and then releases what it holds.</summary>
+    public void Close(SessionLogin login, Action release)
+    {
+        closing[login] = login.Closed;
+        Forget(login.ProcessId);
+        try
+        {
+            release();
+        }
+        finally
+        {
+            login.MarkClosed();
+            closing.TryRemove(login, out _);
+        }
+    }
+
+    /// <summary>Closes all sessions, and waits for those that other threads are closing.</summary>
+    public async Task CloseAllAsync()
+    {
+        foreach (SqlSession session in sessions.Values)
+        {
+            await session.DisposeAsync().ConfigureAwait(false);
+            await session.Login.Closed.ConfigureAwait(false);
+        }
+
+        await Task.WhenAll(closing.Values).ConfigureAwait(false);
+    }
 
     public SqlSession? Find(int processId) => sessions.GetValueOrDefault(processId);
 
