@@ -81,7 +81,7 @@ internal static class InformationSchemaConstraints
     {
         foreach (Entry entry in All(scan))
         {
-            for (int i = 0; i < entry.Ordinals.Count; i++)
+            foreach (int i in Enumerable.Range(0, entry.Ordinals.Count).Where(i => scan.Visible.Shows(entry.Table, entry.Ordinals[i] + 1)))
             {
                 RowBuilder row = OfTable(scan, entry)
                     .Set("column_name", entry.Table.Columns[entry.Ordinals[i]].Name)
@@ -97,7 +97,9 @@ internal static class InformationSchemaConstraints
         foreach (Entry entry in All(scan))
         {
             TableDef used = Used(scan, entry);
-            foreach (int ordinal in entry.Check is { } check ? IndexRows.ColumnsIn(used, check) : entry.Key?.ParentColumns ?? entry.Ordinals)
+            IEnumerable<int> ordinals =
+                entry.Check is { } check ? IndexRows.ColumnsIn(used, check) : entry.Key?.ParentColumns ?? entry.Ordinals;
+            foreach (int ordinal in ordinals.Where(ordinal => scan.Visible.Shows(used, ordinal + 1)))
             {
                 yield return OfTable(scan, entry, used).Set("column_name", used.Columns[ordinal].Name).Done();
             }

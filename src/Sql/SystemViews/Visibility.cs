@@ -16,9 +16,11 @@ internal sealed class Visibility(ISystemAccess session)
     public bool Shows(Relation relation) => relation is VirtualTableDef || Owns(relation) || Has(AccessObject.Of(relation), _ => true)
         || (relation is SequenceDef && AccessGate.May(users!, user, AccessCommand.NextValue, AccessObject.Of(relation)));
 
+    /// <summary>The user has a privilege that applies to the column. DELETE, TRUNCATE and TRIGGER apply to none.</summary>
     /// <param name="number">The column's attribute number.</param>
     public bool Shows(Relation relation, int number) => relation is VirtualTableDef || Owns(relation)
-        || Has(AccessObject.Of(relation), entry => entry.Column == 0 || entry.Column == number);
+        || Has(AccessObject.Of(relation), entry =>
+            entry.Column == number || entry is { Column: 0, Privilege: not ("delete" or "truncate" or "trigger") });
 
     /// <summary>The user may connect to the database, and so read its catalog.</summary>
     public bool Shows(DatabaseDef database) => user == UserCatalog.Admin || AccessGate.MayConnect(users!, user, database);

@@ -90,7 +90,7 @@ internal static class ForeignKeyDdl
         {
             if (link.FindOrphan(children, context.Evaluation, context.Transaction, spread) is >= 0 and var orphan)
             {
-                bool mayRead = KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Child);
+                bool mayRead = KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Child, link.Key.Columns);
                 throw link.NotPresent(children[orphan], mayRead, context.Evaluation);
             }
         }

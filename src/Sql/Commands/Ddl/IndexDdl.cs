@@ -42,7 +42,7 @@ internal static class IndexDdl
 
         bool callsFunctions = IndexExpressions.Bind(context.Catalog, table, definition).All
             .Any(key => ExpressionRewriter.Any(key, node => node is BoundCall { Function.Definition.Stored: not null }));
-        if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table))
+        if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table, [-1]))
         {
             context.Gate.Require(AccessCommand.Alter, table);
         }

@@ -63,8 +63,10 @@ internal sealed class KeyLink
         new(SqlStates.InvalidForeignKey, $"there is no unique constraint matching given keys for referenced table \"{parent.Name}\"");
 
     /// <summary>Errors tell values only to who could read them.</summary>
-    public static bool MayRead(UserCatalog users, uint user, TableDef table) =>
-        !new RowPolicies(users, user).Count(table, user) && AccessGate.May(users, user, AccessCommand.Select, AccessObject.Of(table));
+    /// <param name="ordinals">The columns of the values; -1 stands for the whole table.</param>
+    public static bool MayRead(UserCatalog users, uint user, TableDef table, IEnumerable<int> ordinals) =>
+        !new RowPolicies(users, user).Count(table, user)
+        && ordinals.All(ordinal => RelationRights.MayShow(users, user, table, ShownValues.NumberOf(table, ordinal), []));
 
     /// <summary>The key's values in a stored row of the child.</summary>
     public Datum[] ValuesOf(ReadOnlySpan<byte> child)

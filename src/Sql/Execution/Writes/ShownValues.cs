@@ -25,7 +25,7 @@ internal static class ShownValues
     public static string Text(in Datum value, SqlType type, ExecutionContext context) =>
         value.IsNull ? "null" : TypeCodec.For(type).ToText(value, context.Evaluation.Types);
 
-    private static int NumberOf(TableDef table, int ordinal) => ordinal < 0 ? 0 : (table.Partition?.OwnOrdinal(ordinal) ?? ordinal) + 1;
+    public static int NumberOf(TableDef table, int ordinal) => ordinal < 0 ? 0 : (table.Partition?.OwnOrdinal(ordinal) ?? ordinal) + 1;
 
     private static bool MayShow(TableDef table, int number, ExecutionContext context, IEnumerable<RelationAccess> accesses) =>
         context.Evaluation.FindFeature<OwnerRights>() is not { Reader: var user }

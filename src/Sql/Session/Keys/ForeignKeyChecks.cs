@@ -154,7 +154,7 @@ internal sealed class ForeignKeyChecks(
         if ((mayHaveChanged ? await keyRows.FindChildAsync(
             link, link.ByChildValues.Find(missing), isBeyondView: false).ConfigureAwait(false) : missing[0]) is { } orphan)
         {
-            throw link.NotPresent(orphan, MayRead(link.Child), evaluation);
+            throw link.NotPresent(orphan, MayRead(link.Child, link.Key.Columns), evaluation);
         }
     }
 
@@ -169,12 +169,12 @@ internal sealed class ForeignKeyChecks(
         if (batch.Action is not (KeyAction.Cascade or KeyAction.SetNull)
             && await FindOrphanAsync(link, batch, isBeyondView: false).ConfigureAwait(false) is { } seen)
         {
-            throw link.StillReferenced(seen, MayRead(link.Parent), evaluation);
+            throw link.StillReferenced(seen, MayReadParent(link), evaluation);
         }
 
         if (keyRows.MayMissRows(link.Child) && await FindOrphanAsync(link, batch, isBeyondView: true).ConfigureAwait(false) is { } unseen)
         {
-            throw batch.Writes ? WriteTarget.SerializationFailure() : link.StillReferenced(unseen, MayRead(link.Parent), evaluation);
+            throw batch.Writes ? WriteTarget.SerializationFailure() : link.StillReferenced(unseen, MayReadParent(link), evaluation);
         }
     }
 
@@ -220,5 +220,8 @@ internal sealed class ForeignKeyChecks(
             ? keyLinks[key.Oid] = new KeyLink(catalog, now)
             : null;
 
-    private bool MayRead(TableDef table) => KeyLink.MayRead(transaction.Users, ownerRights.Reader, table);
+    private bool MayReadParent(KeyLink link) => MayRead(link.Parent, link.Key.ParentColumns);
+
+    private bool MayRead(TableDef table, IEnumerable<int> ordinals) =>
+        KeyLink.MayRead(transaction.Users, ownerRights.Reader, table, ordinals);
 }

@@ -71,7 +71,8 @@ internal static class PartitionForeignKeys
             if (PartitionContent.FindReference(context, partition, key) is { } values)
             {
                 var link = new KeyLink(context.Catalog, key);
-                string? detail = link.StillReferenced(values, KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Parent), context.Evaluation).Detail;
+                bool mayRead = KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Parent, link.Key.ParentColumns);
+                string? detail = link.StillReferenced(values, mayRead, context.Evaluation).Detail;
                 throw new DbException(SqlStates.ForeignKeyViolation, $"removing partition \"{partition.Table.Name}\" violates foreign key constraint \"{key.Name}\"", detail)
                 {
                     SchemaName = link.Child.Schema,
