@@ -17,8 +17,15 @@ internal sealed record MemoryBudget(long Limit, long Rows, long Work, long Clien
     /// <summary>True if rows and work together may exceed the limit.</summary>
     public bool HasOversizedRows => Rows > Least && Rows > (Limit - Own) / 2;
 
-    /// <summary>Null when the rows leave enough room; otherwise the text of a warning.</summary>
-    public string? Warning => !HasOversizedRows ? null : string.Create(
+    /// <summary>The text of a warning when a setting takes the budget beyond the limit; otherwise null.</summary>
+    public string? Warning => HasOversizedRows ? RowsWarning : Clients > Least && Own + Rows + Work > Limit ? ClientsWarning : null;
+
+    private string ClientsWarning => string.Create(
+        CultureInfo.InvariantCulture,
+        $"`instance.client_memory` is {Clients >> 20} MiB, so the budget adds up to {(Own + Rows + Work) >> 20} MiB, but the process may "
+            + $"have {Limit >> 20} MiB: the system may kill it; lower that setting or `instance.memtx.memory`, or provide more memory");
+
+    private string RowsWarning => string.Create(
         CultureInfo.InvariantCulture,
         $"`instance.memtx.memory` is {Rows >> 20} MiB, but the process may have {Limit >> 20} MiB: the system may kill it before rows "
             + $"reach their limit; lower the setting to {DefaultRows(Limit) >> 20} MiB, or provide {((2 * Rows) + Own) >> 20} MiB");

@@ -13,6 +13,9 @@ public sealed class MemoryBudgetTests
     [InlineData(2304, 1024L, null, 1024, 1024, 512, false)]
     [InlineData(16384, null, null, 8064, 8064, 4032, false)]
     [InlineData(16384, 1024L, 128L, 1024, 12224, 128, false)]
+    [InlineData(400, null, null, 72, 128, 64, false)]
+    [InlineData(512, null, 200L, 128, 264, 200, true)]
+    [InlineData(1024, null, 320L, 384, 384, 320, false)]
     [InlineData(2048, 1024L, null, 1024, 768, 384, true)]
     [InlineData(2048, 8192L, null, 8192, 512, 256, true)]
     public void The_limit_is_divided(long limit, long? setRows, long? setClients, long rows, long work, long clients, bool warns)
