@@ -36,7 +36,8 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
 
     /// <summary>The error of a statement that needs an owner that is away.</summary>
     public static DbException Away(string name, Exception? cause) => new(
-        SqlStates.ConnectionFailure, $"replicaset {name} cannot be reached{(cause is null ? "" : ": " + cause.Message)}", hint: "run the transaction again when the replicaset has a primary", cause: cause);
+        SqlStates.ConnectionFailure, $"replicaset {name} cannot be reached{(cause is null ? "" : ": " + cause.Message)}",
+        hint: "run the transaction again; the replicaset may have a new primary, or be waiting for one", cause: cause);
 
     /// <summary>Begins a branch, behind the fence that is due.</summary>
     public async ValueTask<Place> BeginAsync(IsolationLevel isolation, CancellationToken cancel)

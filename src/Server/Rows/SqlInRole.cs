@@ -127,7 +127,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
         }
         else if (!isPrimary && IsOpen)
         {
-            await Task.WhenAll(leaving, EndAsync("the instance is not primary of its replicaset any more"));
+            await Task.WhenAll(leaving, EndAsync("the primary that ran this session has stepped down; connect again"));
         }
 
         if (engine is not null || !(isPrimary || role == ReplicationRole.Following))
