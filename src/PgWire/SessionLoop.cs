@@ -74,7 +74,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
             if (!reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
             {
-                await WaitAsync(wasWaiting).ConfigureAwait(false);
+                await SharedThread.LeaveIf(wasWaiting, WaitAsync());
                 wasWaiting = false;
                 continue;
             }
@@ -131,9 +131,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
-    /// <param name="isGuest">This is a thread that serves others too (4): what has come already is not for it.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask WaitAsync(bool isGuest)
+    private async ValueTask WaitAsync()
     {
         if (writer.Pending > 0)
         {
@@ -144,15 +143,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         ValueTask filling = Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
             : session.NotificationsArrive is null ? connection.FillAsync()
             : ListenAsync();
-        if (isGuest)
-        {
-            await SharedThread.LeaveDuring(filling);
-        }
-        else
-        {
-            await filling.ConfigureAwait(false);
-        }
-
+        await filling.ConfigureAwait(false);
         if (clock)
         {
             connection.StopIdleClock();

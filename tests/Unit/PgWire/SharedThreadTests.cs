@@ -33,6 +33,24 @@ public sealed class SharedThreadTests
             (await SharedThread.LeaveDuring(new ValueTask<int>(new LateInput(), 0)), Thread.CurrentThread);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_wait_that_has_already_ended_leaves_only_a_shared_thread(bool isShared)
+    {
+        Task<Thread>? waiting = null;
+        var first = new Thread(() => waiting = WaitAsync());
+        first.Start();
+        first.Join();
+        Assert.Equal(isShared, await waiting! != first);
+
+        async Task<Thread> WaitAsync()
+        {
+            await SharedThread.LeaveIf(isShared, ValueTask.CompletedTask);
+            return Thread.CurrentThread;
+        }
+    }
+
     private async Task AssertLeavesLogThreadAsync(Frames first, Frames later, string firstAnswer)
     {
         await using WireClient client = await WireClient.LoggedInAsync(engine);
