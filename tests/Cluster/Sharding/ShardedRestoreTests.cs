@@ -24,7 +24,13 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
 
     private BankBackups Backups => bank.Backups;
 
-    public async ValueTask InitializeAsync() => bank = await SpreadBank.StartAsync(1, isReplicated: false, failoverTime: TimeSpan.Zero);
+    public async ValueTask InitializeAsync()
+    {
+        bank = await SpreadBank.StartAsync(1, isReplicated: false, failoverTime: TimeSpan.Zero);
+
+        // The home deletes the decisions of the bucket moves in the background, and that is a commit too.
+        await Leftovers.CheckAsync(bank, "after the bucket moves");
+    }
 
     public ValueTask DisposeAsync() => bank.DisposeAsync();
 
