@@ -203,7 +203,7 @@ internal enum BranchCall : byte
 
     Waiting = 67,
 
-    /// <summary>From here on: frames of <see cref="LeaseWire"/>.</summary>
+    /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
     Ask = 96,
 
     State = 97,

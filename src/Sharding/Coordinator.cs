@@ -209,9 +209,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     /// <summary>Answers an owner's call of <see cref="BranchService.PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) => deciding.Desk.AnswerAsync(arguments);
 
-    /// <summary>Answers a holder's call of <see cref="SequenceWire.Procedure"/>. Throws <see cref="PeerException"/>.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AnswerSequenceAsync(ReadOnlyMemory<byte> arguments) =>
-        deciding.Work.AnswerAsync(() => SequenceWire.AnswerAsync(Database, arguments, deciding.Work.Life));
+    /// <summary>Serves a holder's stream of <see cref="SequenceWire"/>.</summary>
+    public Task ServeSequencesAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        SequenceWire.ServeAsync(Database, deciding.Work, opening, stream, cancel);
 
     /// <summary>Opens images of all replicasets at one instant. 08006 when one that holds rows is away.</summary>
     public Task<ClusterCut> CutAsync(CutOrder order, CancellationToken cancel) => new Cutter(this, order, cancel).CutAsync();

@@ -394,7 +394,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(BranchService.Service, spread.ServeAsync);
         services.Add(BranchService.PartProcedure, spread.AnswerPartAsync);
         services.AddService(HomeLeases.Service, spread.ServeLeaseAsync);
-        services.Add(SequenceWire.Procedure, spread.AnswerSequenceAsync);
+        services.AddService(SequenceWire.Service, spread.ServeSequencesAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(StreamServices.Direct, new DirectService(Direct).ServeAsync);
         services.Add(DirectWorkCalls.Procedure, (_, _) => ValueTask.FromResult(DirectWorkCalls.Answer(Direct)));

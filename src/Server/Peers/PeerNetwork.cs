@@ -39,7 +39,7 @@ internal sealed class PeerNetwork(PeerProof proof, Func<PeerIdentity> identity) 
 
     public async ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
     {
-        bool isPolled = service is StreamServices.Direct or StreamServices.Session;
+        bool isPolled = StreamServices.IsPolled(service);
         PeerLine line = await PeerLine.ConnectAsync(address, proof, identity(), Patience, cancel, isPolled).ConfigureAwait(false);
         try
         {

@@ -1,3 +1,5 @@
+using Picodata.Sharding;
+
 namespace Picodata.Server;
 
 /// <summary>The names of the services whose streams the transport treats specially.</summary>
@@ -11,4 +13,7 @@ internal static class StreamServices
 
     /// <summary>Statements that go straight to the owner of their rows (docs/internals/direct.md).</summary>
     public const string Direct = "direct";
+
+    /// <summary>True for the services that clients' statements wait for. The threads that poll clients' sockets read them too.</summary>
+    public static bool IsPolled(string service) => service is Direct or Session or SequenceWire.Service;
 }

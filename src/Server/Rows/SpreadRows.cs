@@ -124,9 +124,9 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     public Task ServeLeaseAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         Coordinator.Leases.ServeAsync(member.Identity.ClusterUuid, opening, stream, cancel);
 
-    /// <summary>As the home's primary: values of a sequence for another primary.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AnswerSequenceAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
-        Coordinator.AnswerSequenceAsync(arguments);
+    /// <summary>As the home's primary: values of sequences for another primary.</summary>
+    public Task ServeSequencesAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        Coordinator.ServeSequencesAsync(opening, stream, cancel);
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         Branches.ServeAsync(opening, stream, cancel);

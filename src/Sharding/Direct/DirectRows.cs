@@ -14,6 +14,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     private readonly OwnerPeers peers;
     private readonly LeaseClient client;
+    private readonly SequenceLine sequenceLine;
     private readonly ITimer sweeping;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
     private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
@@ -23,6 +24,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     {
         (Reign, this.peers, Lease) = (reign, peers, new HeldLease(reign, peers.FailoverTime));
         client = new LeaseClient(reign, Lease, peers, cluster, log);
+        sequenceLine = new SequenceLine(peers, reign.Time);
         sweeping = reign.Time.CreateTimer(_ => EndLostBlocks(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
     }
 
@@ -70,7 +72,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
 
         SharedSequence sequence = sequences.GetOrAdd(
-            sequenceId, static (id, self) => new SharedSequence(id, self.Lease, self.peers, self.Reign.Time), this);
+            sequenceId, static (id, self) => new SharedSequence(id, self.Lease, self.sequenceLine), this);
         return await sequence.NextAsync(period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
     }
 
@@ -90,6 +92,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     {
         await sweeping.DisposeAsync().ConfigureAwait(false);
         await client.DisposeAsync().ConfigureAwait(false);
+        await sequenceLine.DisposeAsync().ConfigureAwait(false);
         EndLostBlocks();
     }
 

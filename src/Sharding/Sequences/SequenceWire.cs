@@ -5,63 +5,97 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// The call by which a holder of a lease draws values of a sequence at the home (docs/internals/leases.md).
+/// The stream on which a holder of a lease draws values of sequences at the home (docs/internals/leases.md).
 ///
-/// The arguments are the number of waiting statements, and what the holder has left of its range. The answer is that rest while it
-/// is current, and else a new range. A range is its sequence, first value, step, count and version.
+/// An ASK frame has one entry for each sequence: the number of waiting statements, and what the holder has left of its range.
+/// The STATE frame that answers it has that rest while it is current, and else a new range. An empty range is a refusal.
+/// A range is its sequence, first value, step, count and version.
 /// </summary>
 public static class SequenceWire
 {
-    public const string Procedure = ".proc_sequence_range";
+    public const string Service = "sequence";
 
-    private const int RangeFields = 5;
+    /// <summary>The version of this protocol.</summary>
+    internal static ReadOnlyMemory<byte> Opening { get; } = new byte[] { 1 };
 
-    /// <summary>Returns null when the home does not answer, or the sequence has no more values.</summary>
-    internal static async Task<SequenceRange?> AskAsync(OwnerPeers peers, int count, SequenceRange left, CancellationToken cancel)
+    internal static void WriteRequest(MsgPackWriter ask, int count, SequenceRange left)
     {
-        var arguments = new MsgPackWriter(64);
-        arguments.WriteArrayHead(1 + RangeFields);
-        arguments.WriteInt64(count);
-        Write(arguments, left);
+        ask.WriteInt64(count);
+        Write(ask, left);
+    }
+
+    internal static SequenceRange[] ReadAnswer(ReadOnlySpan<byte> state, int count)
+    {
+        var reader = new MsgPackReader(state);
+        var ranges = new SequenceRange[count];
+        for (int i = 0; i < count; i++)
+        {
+            ranges[i] = Read(ref reader);
+        }
+
+        return ranges;
+    }
+
+    /// <summary>At the home, until the stream or the reign ends. It answers when no crash or failover can repeat the values.</summary>
+    internal static async Task ServeAsync(
+        Database database, ReignWork work, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
+    {
+        if (!opening.Span.SequenceEqual(Opening.Span))
+        {
+            throw new PeerException(PeerFailure.Refused, "the request to open a connection for sequences is not valid in this version");
+        }
+
+        var frames = new BranchFrames(stream);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
         try
         {
-            return peers.HomeAddress() is { } address
-                ? ReadAnswer(await peers.Network.CallAsync(address, Procedure, arguments.WrittenMemory, cancel).AsTask().WaitAsync(cancel)
-                    .ConfigureAwait(false))
-                : null;
+            while (await frames.ReadAsync(ending.Token).ConfigureAwait(false) && frames.Kind == BranchCall.Ask)
+            {
+                Task drawing = work.RunAsync(() => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask());
+                bool leavesLogThread = !drawing.IsCompleted;
+                await drawing.ConfigureAwait(false);
+                await frames.SendAsync(ending.Token).ConfigureAwait(false);
+                if (leavesLogThread)
+                {
+                    await PoolThread.Anew;
+                }
+            }
         }
-        catch (Exception lost) when (PeerException.IsLoss(lost))
+        catch (Exception ended) when (PeerException.IsLoss(ended))
         {
-            return null;
+            // The holder opens another stream, or leaves its statements to the home.
         }
     }
 
-    /// <summary>At the home. Answers when no crash or failover can give the values out again.</summary>
-    internal static async Task<ReadOnlyMemory<byte>> AnswerAsync(
-        Database database, ReadOnlyMemory<byte> arguments, CancellationToken cancel)
+    /// <summary>Writes the answer to the present frame. Returns the commit that must be acknowledged before it is sent.</summary>
+    private static long Draw(Database database, BranchFrames frames)
     {
-        (SequenceRange range, long number) = Draw(database, new MsgPackReader(arguments.Span));
+        var ask = new MsgPackReader(frames.Body.Span);
+        MsgPackWriter state = frames.Open(BranchCall.State);
+        long last = 0;
+        while (!ask.AtEnd)
+        {
+            (SequenceRange range, long number) = TryDraw(database, (int)ask.ReadInt64(), Read(ref ask));
+            Write(state, range);
+            last = Math.Max(last, number);
+        }
+
 #if PLANTED_BUGS
-        number = PlantedBugs.GivesUnsyncedValues ? 0 : number;
+        last = PlantedBugs.GivesUnsyncedValues ? 0 : last;
 #endif
-        await database.WaitDurableAsync(number, cancel).ConfigureAwait(false);
-        var answer = new MsgPackWriter(64);
-        answer.WriteArrayHead(RangeFields);
-        Write(answer, range);
-        return answer.WrittenMemory;
+        return last;
     }
 
-    private static (SequenceRange Range, long Number) Draw(Database database, MsgPackReader arguments)
+    private static (SequenceRange Range, long Number) TryDraw(Database database, int count, SequenceRange left)
     {
-        arguments.ReadArrayHead();
-        return database.NextSequenceRange((int)arguments.ReadInt64(), Read(ref arguments));
-    }
-
-    private static SequenceRange ReadAnswer(ReadOnlyMemory<byte> answer)
-    {
-        var reader = new MsgPackReader(answer.Span);
-        reader.ReadArrayHead();
-        return Read(ref reader);
+        try
+        {
+            return database.NextSequenceRange(count, left);
+        }
+        catch (DbException)
+        {
+            return default; // The sequence is exhausted or dropped. The home repeats its statements, and raises the error.
+        }
     }
 
     private static SequenceRange Read(ref MsgPackReader reader) =>

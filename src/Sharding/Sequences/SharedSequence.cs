@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
@@ -10,7 +9,7 @@ namespace Picodata.Sharding;
 ///    across the cluster.
 /// 2. The rest of a range is used only within its period of the lease. After that the home is asked whether it is still current.
 /// </summary>
-internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeers peers, TimeProvider time)
+internal sealed class SharedSequence(uint sequenceId, HeldLease lease, SequenceLine line)
 {
     private readonly Lock gate = new();
     private readonly Queue<(TaskCompletionSource<SequenceRange?> Answer, LeasePeriod Period)> waiters = [];
@@ -22,6 +21,8 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
     /// <param name="period">The caller has found that no change is announced in it.</param>
     public ValueTask<SequenceRange?> NextAsync(LeasePeriod period)
     {
+        TaskCompletionSource<SequenceRange?> waiter;
+        bool asks;
         lock (gate)
         {
 #if PLANTED_BUGS
@@ -32,16 +33,13 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
                 return new ValueTask<SequenceRange?>(TakeOne());
             }
 
-            var waiter = new TaskCompletionSource<SequenceRange?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            waiter = new TaskCompletionSource<SequenceRange?>(TaskCreationOptions.RunContinuationsAsynchronously);
             waiters.Enqueue((waiter, period));
-            if (!isAsking)
-            {
-                isAsking = true;
-                _ = AskAsync();
-            }
-
-            return new ValueTask<SequenceRange?>(waiter.Task);
+            (asks, isAsking) = (!isAsking, true);
         }
+
+        _ = asks ? AskAsync() : null;
+        return new ValueTask<SequenceRange?>(waiter.Task);
     }
 
     private SequenceRange TakeOne()
@@ -52,12 +50,10 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
 
     private async Task AskAsync()
     {
-        await PoolThread.Anew;
         while (NextRequest() is (int served and > 0, SequenceRange rest))
         {
             LeasePeriod? period = lease.Now.Period;
-            using TimeLimit limit = time.Limit(peers.FailoverTime, CancellationToken.None);
-            SequenceRange? range = await SequenceWire.AskAsync(peers, served, rest, limit.Token).ConfigureAwait(false);
+            SequenceRange? range = await line.AskAsync(served, rest).ConfigureAwait(false);
             lock (gate)
             {
                 (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);

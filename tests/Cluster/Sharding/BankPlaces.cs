@@ -117,12 +117,12 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
 internal sealed class HomeDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
 {
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
-        procedure == Picodata.Sharding.SequenceWire.Procedure
-            ? coordinator.AnswerSequenceAsync(arguments)
-            : coordinator.AnswerPartAsync(arguments);
+        coordinator.AnswerPartAsync(arguments);
 
     public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        coordinator.Leases.ServeAsync(TestOwner.Cluster, opening, stream, cancel);
+        service == Picodata.Sharding.SequenceWire.Service
+            ? coordinator.ServeSequencesAsync(opening, stream, cancel)
+            : coordinator.Leases.ServeAsync(TestOwner.Cluster, opening, stream, cancel);
 }
 
 /// <summary>Finds the network of a place by its name in front of the address.</summary>

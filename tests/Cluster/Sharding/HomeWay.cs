@@ -31,11 +31,13 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
     public sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
     {
         public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
-            procedure == SequenceWire.Procedure
-                ? calls.DrawAsync(address, arguments, toHome, cancel)
-                : calls.CallAsync(from, address, arguments.ToArray(), toHome, cancel);
+            calls.CallAsync(from, address, arguments.ToArray(), toHome, cancel);
 
-        public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) => toHome.OpenAsync(address, service, opening, cancel);
+        public async ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
+        {
+            Stream stream = await toHome.OpenAsync(address, service, opening, cancel);
+            return service == SequenceWire.Service ? new HeldWrites(stream, () => calls.BeforeDraw()) : stream;
+        }
     }
 }
 
@@ -45,7 +47,7 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
     /// <summary>Awaited before a call arrives, and again before its answer does. False loses it.</summary>
     public Func<OwnerCall, Task<bool>> Passes { get; set; } = _ => Task.FromResult(true);
 
-    /// <summary>Awaited before a request for values of a sequence arrives.</summary>
+    /// <summary>Awaited before a request for values of sequences is sent.</summary>
     public Func<Task> BeforeDraw { get; set; } = SpreadBank.PauseAsync;
 
     /// <summary>Stands for the catalog: the replicasets that are no members any more.</summary>
@@ -67,13 +69,6 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
         ReadOnlyMemory<byte> answer = await network.CallAsync(address, BranchService.PartProcedure, arguments, cancel);
         await PassAsync(call with { IsAnswer = true });
         return answer;
-    }
-
-    public async ValueTask<ReadOnlyMemory<byte>> DrawAsync(
-        string home, ReadOnlyMemory<byte> arguments, IPeerNetwork toHome, CancellationToken cancel)
-    {
-        await BeforeDraw();
-        return await toHome.CallAsync(home, SequenceWire.Procedure, arguments, cancel);
     }
 
     private static PartCall KindOf(byte[] arguments)

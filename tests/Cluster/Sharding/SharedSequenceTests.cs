@@ -31,6 +31,43 @@ public sealed class SharedSequenceTests
     }
 
     [Fact]
+    public async Task Sequences_share_a_request_and_fail_alone()
+    {
+        const uint unknown = 99;
+        (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync();
+        await using (bank)
+        {
+            TaskCompletionSource asked = new(), answer = new();
+            int requests = 0;
+            bank.Calls.BeforeDraw = () =>
+                Interlocked.Increment(ref requests) == 1 && asked.TrySetResult() ? answer.Task : Task.CompletedTask;
+            Task<long?> first = sequences.DrawAsync(east, Ordered);
+            await asked.Task;
+
+            Task<long?> refused = east.Direct.DrawAsync(unknown), cached = sequences.DrawAsync(east, Cached);
+            answer.SetResult();
+
+            Assert.Equal((1, null, 1), (await first, await refused, await cached));
+            Assert.Equal(2, requests);
+        }
+    }
+
+    [Fact]
+    public async Task A_stream_that_has_broken_while_idle_costs_no_draw()
+    {
+        (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync();
+        await using (bank)
+        {
+            Assert.Equal(1, await sequences.DrawAsync(east, Ordered));
+
+            east.Network.Cut("home1:1", east.Address);
+            east.Network.Mend("home1:1", east.Address);
+
+            Assert.Equal(2, await sequences.DrawAsync(east, Ordered));
+        }
+    }
+
+    [Fact]
     public async Task A_range_outlasts_a_change_but_not_a_setval()
     {
         (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync();
