@@ -10,6 +10,9 @@ internal sealed class ScaleOutRun(string root, int seconds)
 {
     private const int ClientsPerReplicaset = 8, WarmSeconds = 1;
 
+    /// <summary>A client has then run each kind of transaction three times, so its driver has prepared their statements.</summary>
+    private const int WarmTransactions = 20;
+
     private static readonly Workload[] Workloads =
         [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read];
 
@@ -90,8 +93,11 @@ internal sealed class ScaleOutRun(string root, int seconds)
             Terminal.ConnectAsync(instances[isRouted ? owner : number % instances.Length], key, keys.SelectMany(all => all)))));
         try
         {
-            // Statements are prepared and planned during the first period.
-            await RepeatAsync(workload, clients, WarmSeconds + instances.Length);
+            while (clients.Any(client => client.Begun < WarmTransactions))
+            {
+                await RepeatAsync(workload, clients, WarmSeconds);
+            }
+
             Dictionary<string, double> before = await atHome.CountAsync();
             ClusterUsage busy = await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds));
             string reasons = HomeTransactions.Describe(before, await atHome.CountAsync(), clients.Sum(client => client.Transactions));
