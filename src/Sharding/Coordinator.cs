@@ -191,11 +191,11 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public IReadOnlyList<Transaction> BlockersOf(Transaction home) => [.. Locks.Of(Locks.WaitOf(home)?.Holders ?? [])];
 
     /// <inheritdoc/>
-    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes)
-    {
-        home.RenewView();
-        return Maps.Seen(home, table).IsAt(Home, bucket) && !(writes && KeysOf(table.SpaceId) is not null);
-    }
+    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) =>
+        Maps.Seen(home, table).IsAt(Home, bucket) && !(writes && KeysOf(table.SpaceId) is not null);
+
+    /// <inheritdoc/>
+    public bool IsAtHomeNow(Transaction home, SpreadTable table, int bucket) => Maps.Newest(home, table).IsAt(Home, bucket);
 
     /// <inheritdoc/>
     public ValueTask<IDisposable> AnnounceChangeAsync() => Leases.AnnounceAsync(0);

@@ -158,15 +158,14 @@ internal sealed class ShardMaps(string home)
 
     /// <summary>The map of a table in the statement's view.</summary>
     public ShardMap Seen(Transaction transaction, SpreadTable table) =>
-        Find(transaction, table.SpaceId) ?? ShardMap.Whole(table.BucketCount, home);
+        Find(transaction, table.SpaceId, table.KeyOfMap.Span) ?? ShardMap.Whole(table.BucketCount, home);
 
     /// <summary>The same; null when the table has no map.</summary>
-    public ShardMap? Find(Transaction transaction, uint spaceId) =>
-        transaction.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(spaceId), out ReadOnlySpan<byte> row) ? Parse(spaceId, row) : null;
+    public ShardMap? Find(Transaction transaction, uint spaceId) => Find(transaction, spaceId, ShardMap.KeyOf(spaceId));
 
     /// <summary>The newest map of a table, whose Write lock the transaction holds: it stays what it is.</summary>
     public ShardMap Newest(Transaction transaction, SpreadTable table) =>
-        transaction.TryGetLatest(SystemSpaces.Schema, ShardMap.KeyOf(table.SpaceId), out ReadOnlySpan<byte> row) ? Parse(table.SpaceId, row) : ShardMap.Whole(table.BucketCount, home);
+        transaction.TryGetLatest(SystemSpaces.Schema, table.KeyOfMap.Span, out ReadOnlySpan<byte> row) ? Parse(table.SpaceId, row) : ShardMap.Whole(table.BucketCount, home);
 
     /// <summary>All replicasets but the home that have rows, in the statement's view.</summary>
     public IReadOnlyCollection<string> Owners(Transaction transaction)
@@ -204,6 +203,9 @@ internal sealed class ShardMaps(string home)
 
     /// <summary>The map of a table that anybody has read last; null before that.</summary>
     public ShardMap? Last(uint spaceId) => parsed.TryGetValue(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
+
+    private ShardMap? Find(Transaction transaction, uint spaceId, ReadOnlySpan<byte> key) =>
+        transaction.TryGet(SystemSpaces.Schema, 0, key, out ReadOnlySpan<byte> row) ? Parse(spaceId, row) : null;
 
     private ShardMap Parse(uint spaceId, ReadOnlySpan<byte> row)
     {

@@ -19,6 +19,9 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// <summary>Places of the distribution key's values in the primary key.</summary>
     public IReadOnlyList<int> KeyInPrimary { get; } = [.. KeyFields.Select(field => PrimaryFields.ToList().IndexOf(field))];
 
+    /// <summary>The primary key of its map in <c>_schema</c>.</summary>
+    public ReadOnlyMemory<byte> KeyOfMap { get; } = SystemSpaces.SchemaKey(MapKey(SpaceId));
+
     /// <summary>For messages.</summary>
     public string Name => Definition?.Name ?? $"{SpaceId}";
 

@@ -11,8 +11,8 @@ namespace Picodata.Sql.Commands;
 /// </summary>
 internal sealed class StatementLimits(SessionSettings settings, ICommandTransaction transaction, bool isAdminSocket)
 {
-    /// <summary>The limit of statements without options, and what it was worked out from.</summary>
-    private (int Settings, CatalogState? Catalog, long Steps) usualSteps;
+    /// <summary>The limits of statements without options, and what they were worked out from.</summary>
+    private (int Settings, CatalogState? Catalog, long Steps, MotionLimit Motion) usual;
 
     public (long Max, bool IsWished) LimitOf(string name, Statement statement, Datum[] parameters)
     {
@@ -35,22 +35,23 @@ internal sealed class StatementLimits(SessionSettings settings, ICommandTransact
         return new MotionLimit(max, isWished);
     }
 
-    /// <summary>Steps that one run of the plan may take; 0 for any number.</summary>
-    public long StepLimitOf(CachedPlan plan, Datum[] parameters)
+    /// <returns>The steps that one run of the plan may take, or 0 for any number; and its limit of moved rows.</returns>
+    public (long Steps, MotionLimit Motion) Of(CachedPlan plan, Datum[] parameters)
     {
         bool isUsual = plan.Statement.OptionClause.Count == 0;
-        if (isUsual && usualSteps.Settings == settings.Version && ReferenceEquals(usualSteps.Catalog, plan.Catalog))
+        if (isUsual && usual.Settings == settings.Version && ReferenceEquals(usual.Catalog, plan.Catalog))
         {
-            return usualSteps.Steps;
+            return (usual.Steps, usual.Motion);
         }
 
         long steps = LimitOf(StatementOptions.OpcodeMax, plan.Statement, parameters) is (var max, true) ? max : 0;
+        MotionLimit motion = MotionLimitOf(plan.Statement, parameters);
         if (isUsual)
         {
-            usualSteps = (settings.Version, plan.Catalog, steps);
+            usual = (settings.Version, plan.Catalog, steps, motion);
         }
 
-        return steps;
+        return (steps, motion);
     }
 
     /// <summary>

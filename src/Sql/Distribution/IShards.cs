@@ -45,11 +45,15 @@ public interface IShards
     void CheckPlace(string replicaset);
 
     /// <summary>
-    /// True when a statement of READ COMMITTED may read and write the rows of a bucket as those of a table that is not spread. Fixes the statement's view.
-    /// To be called behind its table lock.
+    /// True when a statement of READ COMMITTED may read and write the rows of a bucket as those of a table that is not spread.
+    /// Call this with the table's lock, and with the view that the statement will read.
     /// </summary>
     /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
     bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes);
+
+    /// <summary>True when the newest map has a bucket at the home. That stays so while the caller holds the table's Write lock.</summary>
+    /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
+    bool IsAtHomeNow(Transaction home, SpreadTable table, int bucket);
 
     /// <summary>
     /// Call this before a commit of definitions, rights or parameters. No statement begins at another replicaset until the result is

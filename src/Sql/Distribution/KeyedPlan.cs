@@ -33,8 +33,11 @@ internal sealed class KeyedPlan
     /// <summary>The sequence whose next value is part of an inserted row's key; 0 for none.</summary>
     public required uint SequenceOid { get; init; }
 
-    /// <inheritdoc cref="KeyedUses.Draws"/>
+    /// <summary>True when it has further calls of nextval.</summary>
     public required bool Draws { get; init; }
+
+    /// <summary>The sequence of its only call of nextval, when nothing that can fail or wait comes before that call. Else 0.</summary>
+    public required uint LeadingDraw { get; init; }
 
     /// <summary>True when it has a key, and writes no row that has another one. Triggers and foreign keys do not count.</summary>
     public required bool KeepsKeys { get; init; }
@@ -76,10 +79,11 @@ internal sealed class KeyedPlan
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
             SequenceOid = SequenceOf(drawn),
-            Draws = found.Draws,
+            Draws = found.Draws > 0,
+            LeadingDraw = found.Draws == 1 && drawn is null ? LeadingDrawOf(root) : 0,
             KeepsKeys = found.Uses.Count > 0 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
             LikelyRefusal = root is not InsertNode insert ? null
-                : found.Draws && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
+                : found.Draws > 0 && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
                 : !insert.Table.ForeignKeys.All(key => IsNear(insert.Table, key, catalog)) ? HomeReason.OtherRows
                 : null,
         };
@@ -142,6 +146,10 @@ internal sealed class KeyedPlan
     private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
         ? insert.Table.RoutingKey.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)
         : null;
+
+    private static uint LeadingDrawOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
+        ? SequenceOf(insert.Values.FirstOrDefault(value => Conditions.Bare(value) is not (BoundConstant or BoundParameter)))
+        : 0;
 
     /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
     private static uint SequenceOf(BoundExpression? value)

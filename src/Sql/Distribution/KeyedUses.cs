@@ -20,8 +20,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     public List<WriteNode> Writes { get; } = [];
 
-    /// <summary>True when the plan has further calls of nextval.</summary>
-    public bool Draws { get; private set; }
+    /// <summary>The number of the plan's further calls of nextval.</summary>
+    public int Draws { get; private set; }
 
     /// <summary>The table that is read without its key.</summary>
     public TableDef? Unkeyed { get; private set; }
@@ -71,7 +71,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     private bool Add(BoundExpression? expression, PlanNode? row) =>
         expression is null || ReferenceEquals(expression, drawn) || !ExpressionRewriter.Any(expression, step =>
         {
-            Draws |= step is BoundCall { Function.Name: "nextval" };
+            Draws += step is BoundCall { Function.Name: "nextval" } ? 1 : 0;
             return step is SubPlanExpression inner && !Add(inner, row);
         });
 

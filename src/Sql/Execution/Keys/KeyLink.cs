@@ -22,6 +22,9 @@ internal sealed class KeyLink
     private readonly TupleWriter probe = new();
     private readonly TupleWriter primary = new();
 
+    /// <summary>For each column of the parent's distribution key, its place in the index.</summary>
+    private int[]? keyInIndex;
+
     public KeyLink(CatalogSnapshot catalog, ForeignKey key)
     {
         Child = catalog.FindTableBySpace(key.Space)!;
@@ -111,6 +114,16 @@ internal sealed class KeyLink
 
         Task? wait = index.IsPrimary ? Lock(Parent, probe.Written, context, out isFound, out _) : LockByIndex(context, out isFound);
         return wait is null && !isFound && keepsView ? throw WriteTarget.SerializationFailure() : wait;
+    }
+
+    /// <summary>The bucket in which <see cref="LockParent"/> looks for these values; null when no parent can have them.</summary>
+    public int? BucketOfParent(Datum[] values)
+    {
+        SpreadTable table = Parent.Spread!;
+        keyInIndex ??= [.. table.KeyFields.Select(field => index.Ordinals.ToList().IndexOf(field))];
+        return table.IsWhole || keyInIndex.Contains(-1) ? SpreadTable.AllBuckets
+            : WriteProbe(values) ? BucketHash.Of(probe.Written, keyInIndex, table.BucketCount)
+            : null;
     }
 
     /// <summary>The primary key of a row of a query of <see cref="Parents"/>.</summary>

@@ -59,19 +59,28 @@ internal sealed class DirectAdmission
             return key.Value;
         }
 
-        DrawnValue? value = running is var (_, ticket) && Drawn.Count < KeyedPlan.MostDraws
-            ? DrawAsync(ticket.Rows, sequence).AsTask().GetAwaiter().GetResult()
-            : null;
-        evaluation.RequireHome(when: value is null);
-        Drawn.Add(value!.Value);
-        return value.Value.Value;
+        return DrawNextAsync(sequence, evaluation).AsTask().GetAwaiter().GetResult().Value;
     }
+
+    /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
+    public async ValueTask DrawAheadAsync(SequenceDef sequence, EvaluationContext evaluation) =>
+        given = await DrawNextAsync(sequence, evaluation).ConfigureAwait(false);
 
     /// <summary>Returns null when the home gives no value.</summary>
     public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>
         await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
             ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
             : null;
+
+    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence, EvaluationContext evaluation)
+    {
+        DrawnValue? value = running is var (_, ticket) && Drawn.Count < KeyedPlan.MostDraws
+            ? await DrawAsync(ticket.Rows, sequence).ConfigureAwait(false)
+            : null;
+        evaluation.RequireHome(when: value is null);
+        Drawn.Add(value!.Value);
+        return value.Value;
+    }
 
     private bool Note(HomeReason refusal, bool admits)
     {

@@ -322,7 +322,7 @@ internal sealed class DirectSession(
             login.Recognize();
             if (!admission.TryBegin(statement, ticket, parameters, evaluation)
                 || (statement.MayWrite && transaction.Users.AreWritesAudited(login.UserId))
-                || limits.MotionLimitOf(plan.Statement, parameters).IsWished)
+                || limits.Of(plan, parameters).Motion.IsWished)
             {
                 Reason = admission.Refusal ?? HomeReason.Session;
                 return false;

@@ -27,8 +27,9 @@ internal sealed class KeyRows(
         }
 
         WaitingTables.RequireRows(link.Parent);
+        int? bucket = areMany || !spread.IsSpread(link.Parent) ? null : BucketOf(link, all, areOfChild);
         await KeepPlacesAsync(link.Parent, isParent: true).ConfigureAwait(false);
-        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, bucket);
         List<Datum[]>? missing = null;
         foreach (Datum[] values in all)
         {
@@ -108,6 +109,21 @@ internal sealed class KeyRows(
         }
 
         return [.. all.Where((_, i) => !proved.Contains(wanted[i]))];
+    }
+
+    /// <summary>Returns null unless all parents are in one known bucket.</summary>
+    private int? BucketOf(KeyLink link, List<Datum[]> all, bool areOfChild)
+    {
+        int? bucket = null;
+        foreach (Datum[] values in all)
+        {
+            if (link.BucketOfParent(areOfChild ? link.ToParent(values, evaluation) : values) is not { } next || next != (bucket ??= next))
+            {
+                return null;
+            }
+        }
+
+        return bucket;
     }
 
     private async ValueTask<Datum[]?> FindSeenAsync(KeyLink link, KeyCall query, HashSet<Datum[]> gone)

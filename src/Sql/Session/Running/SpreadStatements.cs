@@ -23,6 +23,9 @@ internal sealed class SpreadStatements(
 {
     public ILocalFragments Fragments => engine.Fragments;
 
+    /// <summary>False when the transaction needs the coordinator even for the home's own buckets.</summary>
+    private bool MayStayAtHome => transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false };
+
     public static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
 
     /// <summary>
@@ -57,7 +60,7 @@ internal sealed class SpreadStatements(
             return default;
         }
 
-        context.Motion = limits.MotionLimitOf(plan.Statement, parameters);
+        context.Motion = limits.Of(plan, parameters).Motion;
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsAtHome(plan, parameters)
             ? default
             : BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
@@ -165,6 +168,10 @@ internal sealed class SpreadStatements(
         return Task.CompletedTask;
     }
 
+    /// <summary>True when the open statement can lock rows of a bucket without the coordinator. It holds the table's Write lock.</summary>
+    public bool CanLockAtHome(SpreadTable table, int bucket) =>
+        MayStayAtHome && engine.Options.Shards!.IsAtHomeNow(transaction.Storage!, table, bucket);
+
     public bool IsSpread(IShards shards, TableDef table) =>
         table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.SpaceId);
 
@@ -214,13 +221,28 @@ internal sealed class SpreadStatements(
     }
 
     /// <summary>
-    /// True when the statement concerns one bucket and the home has it. It then needs no coordinator and no thread that may block.
+    /// True when the home has all buckets of the statement. It then needs no coordinator and no thread that may block.
     /// </summary>
-    private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
-        plan is { Keyed: { KeepsKeys: true, Tables: [var table] } keyed, CallsRoutines: false }
-            && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false }
-        && keyed.BucketOf(parameters, evaluation) is { } bucket
-        && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
+    private bool IsAtHome(CachedPlan plan, Datum[] parameters)
+    {
+        if (plan is not { Keyed: { KeepsKeys: true } keyed, CallsRoutines: false } || !MayStayAtHome)
+        {
+            return false;
+        }
+
+        // All maps and rows are read in this one view, so no move can come between them.
+        transaction.Storage!.RenewView();
+        foreach (KeyedUse use in keyed.Uses)
+        {
+            if (KeyedPlan.BucketOf(use, parameters, evaluation) is not { } bucket
+                || !engine.Options.Shards!.IsAtHome(transaction.Storage, use.Table.Spread!, bucket, keyed.Writes))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>

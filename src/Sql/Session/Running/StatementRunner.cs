@@ -28,7 +28,7 @@ internal sealed class StatementRunner(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
     SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementFrame frame, StatementThreads threads,
     StatementRights rights, StatementLimits limits, SpreadStatements spread, SessionPlans plans, TriggerQueue triggers,
-    ClusterRowUpdates clusterRows, DirectAdmission? direct) : IStatementRunner
+    ClusterRowUpdates clusterRows, SessionSequences sequences, DirectAdmission? direct) : IStatementRunner
 {
     /// <summary>Set once, after construction: the checks run their own statements through this runner.</summary>
     public IAfterWrites Checks { private get; set; } = null!;
@@ -221,7 +221,9 @@ internal sealed class StatementRunner(
         new(OpenOnTableAsync(find, mode), threads);
 
     /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
-    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table, bool areMany = false) => new(OpenByKeyAsync(table, areMany), threads);
+    /// <param name="bucket">That of all these rows, if it is known and the caller holds the table's Write lock.</param>
+    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table, bool areMany = false, int? bucket = null) =>
+        new(OpenByKeyAsync(table, areMany, bucket), threads);
 
     public Resumed<bool> WaitAsync(ValueTask wait) => new(AsLongAsync(wait), threads);
 
@@ -285,7 +287,7 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            RequireAdmitted(planned, plan, parameters);
+            evaluation.RequireHome(when: direct?.Admits(planned, plan, parameters, evaluation) == false);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -312,11 +314,12 @@ internal sealed class StatementRunner(
 
             clock.Runs(plan.Plan.IsWrite || plan.Bound.HasWritingCtes, isLocal: context.Spread is null);
             PrepareCalls(plan, context);
+            await (direct is not null && plan.Keyed!.Draws ? PrepareDrawsAsync(plan.Keyed) : default).ConfigureAwait(false);
             await threads.ReachRows;
             int told = notices.Count;
             context.Transaction = current;
             context.Parameters = parameters;
-            context.StepLimit = limits.StepLimitOf(plan, parameters);
+            context.StepLimit = limits.Of(plan, parameters).Steps;
             context.Virtual = plan.Plan.Program.ReadsComputed ? VirtualContext(plan.Catalog, current) : null;
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
@@ -337,16 +340,11 @@ internal sealed class StatementRunner(
         }
     }
 
-    /// <summary>In a direct session, leaves the statement to the home unless this replicaset has its rows.</summary>
-    private void RequireAdmitted(PlannedStatement planned, CachedPlan plan, Datum[] parameters)
+    /// <summary>A draw at another replicaset may wait for the home. Unless it can be made now, it needs a thread that may block.</summary>
+    private ValueTask PrepareDrawsAsync(KeyedPlan keyed)
     {
-        if (direct is not null)
-        {
-            evaluation.RequireHome(when: !direct.Admits(planned, plan, parameters, evaluation));
-
-            // A draw from a sequence may wait for the home.
-            transaction.WaitsForOwners |= plan.Keyed!.Draws;
-        }
+        transaction.WaitsForOwners |= keyed.LeadingDraw == 0 || frame.Call is not null;
+        return transaction.WaitsForOwners ? default : direct!.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw), evaluation);
     }
 
     /// <summary>Reports a successful run to the audit log and to monitoring.</summary>
@@ -510,7 +508,7 @@ internal sealed class StatementRunner(
         }
     }
 
-    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table, bool areMany)
+    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table, bool areMany, int? bucket)
     {
         if (areMany)
         {
@@ -520,7 +518,8 @@ internal sealed class StatementRunner(
         while (true)
         {
             ExecutionContext context = SideContext(BeginStatement());
-            SpreadAccesses? accesses = spread.IsSpread(table) ? SpreadAccesses.ByKey(table, engine.Options.Shards!) : null;
+            bool isHere = !spread.IsSpread(table) || (bucket is { } only && spread.CanLockAtHome(table.Spread!, only));
+            SpreadAccesses? accesses = isHere ? null : SpreadAccesses.ByKey(table, engine.Options.Shards!);
             if (accesses is null
                 || await spread.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false) is not { } wait)
             {

@@ -85,6 +85,22 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task An_error_before_the_serial_column_loses_no_value()
+    {
+        (string t, NpgsqlConnection client) = await TableAsync("i2", $"n int, id serial, {ByK}");
+        await using (client)
+        {
+            await cluster.UntilDirectAsync(client, InsertInto(t));
+            long last = await InsertAsync(client, t);
+
+            string failing = $"INSERT INTO {t} (k, n) VALUES ({cluster.Keys[0]}, 1 / floor(random())::int)";
+            Assert.Equal("22012", await StateOfAsync(client, failing));
+
+            Assert.Equal(last + 1, await InsertAsync(client, t));
+        }
+    }
+
+    [Fact]
     public async Task A_row_never_gets_a_lower_value_after_a_higher_one()
     {
         string t = await cluster.TableAsync(", home int");
