@@ -90,7 +90,8 @@ internal sealed class SequenceLine : IAsyncDisposable
         if (open?.Address != address)
         {
             await CloseAsync().ConfigureAwait(false);
-            Stream stream = await peers.Network.OpenAsync(address, SequenceWire.Service, SequenceWire.Opening, cancel).ConfigureAwait(false);
+            Stream stream = await peers.Network.OpenAsync(address, SequenceWire.Service, SequenceWire.Opening, cancel)
+                .ConfigureAwait(false);
             open = (address, stream, new BranchFrames(stream));
         }
 

@@ -28,7 +28,8 @@ internal sealed class SessionParts
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
         Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,
-            core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences, core.Direct);
+            core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences,
+            core.Direct);
         var keyRows = new KeyRows(core.Engine, core.Transaction, core.Evaluation, core.Work, Spread, Plans, Runner, core.Direct);
         var keys = new ForeignKeyChecks(core.Transaction, core.Evaluation, core.OwnerRights, core.Frame, Runner, core.Deferred, keyRows);
         Runner.Checks = Constraints = new ConstraintChecks(core.Transaction, core.Evaluation, core.Notices, core.Frame, Spread, Runner,
