@@ -14,21 +14,11 @@ internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay, Fu
         return service == "raft" ? new LateStream(stream, delay, () => losesRequestsTo(to)) : stream;
     }
 
-    private sealed class LateStream(Stream stream, Func<TimeSpan> delay, Func<bool> losesRequests) : Stream
+    private sealed class LateStream(Stream stream, Func<TimeSpan> delay, Func<bool> losesRequests) : ForwardingStream(stream)
     {
-        public override bool CanRead => true;
-
-        public override bool CanWrite => true;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            int read = await stream.ReadAsync(buffer, cancellationToken);
+            int read = await base.ReadAsync(buffer, cancellationToken);
             if (delay() is { Ticks: > 0 } late)
             {
                 await Task.Delay(late, cancellationToken);
@@ -37,27 +27,6 @@ internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay, Fu
         }
 
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-            losesRequests() ? throw new IOException("the request is lost") : stream.WriteAsync(buffer, cancellationToken);
-
-        public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
-
-        public override void Flush() => stream.Flush();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        protected override void Dispose(bool disposing)
-        {
-            if (disposing)
-            {
-                stream.Dispose();
-            }
-            base.Dispose(disposing);
-        }
+            losesRequests() ? throw new IOException("the request is lost") : base.WriteAsync(buffer, cancellationToken);
     }
 }

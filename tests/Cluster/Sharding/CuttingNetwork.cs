@@ -48,21 +48,11 @@ internal sealed class CuttingNetwork(IPeerNetwork inner) : IPeerNetwork
         return true;
     }
 
-    private sealed class Cutting(CuttingNetwork network, Stream stream) : Stream
+    private sealed class Cutting(CuttingNetwork network, Stream stream) : ForwardingStream(stream)
     {
-        public override bool CanRead => true;
-
-        public override bool CanWrite => true;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            int read = await stream.ReadAsync(buffer, cancellationToken);
+            int read = await base.ReadAsync(buffer, cancellationToken);
             if (network.IsNow(Cut.AtRead))
                 throw Broken();
             return read;
@@ -73,33 +63,14 @@ internal sealed class CuttingNetwork(IPeerNetwork inner) : IPeerNetwork
             if (network.IsNow(Cut.BeforeWrite))
                 throw Broken();
             await network.Pause();
-            await stream.WriteAsync(buffer, cancellationToken);
+            await base.WriteAsync(buffer, cancellationToken);
             if (network.IsNow(Cut.AfterWrite))
                 throw Broken();
         }
 
-        public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
-
-        public override void Flush() => throw new NotSupportedException();
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        protected override void Dispose(bool disposing)
-        {
-            if (disposing)
-                stream.Dispose();
-            base.Dispose(disposing);
-        }
-
         private IOException Broken()
         {
-            stream.Dispose();
+            Dispose();
             return new IOException("the line was cut");
         }
     }
