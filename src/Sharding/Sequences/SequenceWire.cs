@@ -49,16 +49,11 @@ public static class SequenceWire
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
         try
         {
-            while (await frames.ReadAsync(ending.Token).ConfigureAwait(false) && frames.Kind == BranchCall.Ask)
+            // An answer may be sent on the log's thread.
+            while (await SharedThread.LeaveDuring(frames.ReadAsync(ending.Token)) && frames.Kind == BranchCall.Ask)
             {
-                Task drawing = work.RunAsync(() => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask());
-                bool leavesLogThread = !drawing.IsCompleted;
-                await drawing.ConfigureAwait(false);
+                await work.RunAsync(() => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask()).ConfigureAwait(false);
                 await frames.SendAsync(ending.Token).ConfigureAwait(false);
-                if (leavesLogThread)
-                {
-                    await PoolThread.Anew;
-                }
             }
         }
         catch (Exception ended) when (PeerException.IsLoss(ended))
