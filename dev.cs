@@ -9,6 +9,7 @@ using System.Text.RegularExpressions;
 string root = FindRoot(), calledIn = Directory.GetCurrentDirectory();
 Directory.SetCurrentDirectory(root);
 string verb = args.FirstOrDefault() ?? "help";
+int reports = 0;
 string[] rest = args.Skip(1).ToArray();
 (string Project, string Assembly)[] suites = [("tests/Unit", "Unit"), ("tests/Cluster", "ClusterUnit"), ("tests/EndToEnd", "EndToEnd")];
 
@@ -243,7 +244,8 @@ Outcome TestRun(string project, string assembly, List<string> filter)
     }
 
     var start = new ProcessStartInfo(program) { RedirectStandardOutput = true };
-    start.ArgumentList.Add("-noColor");
+    string report = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{assembly}.{++reports}.xml");
+    Array.ForEach(["-noColor", "-xml", report], start.ArgumentList.Add);
     filter.ForEach(start.ArgumentList.Add);
     Console.WriteLine($"== {assembly}");
     using Process process = Process.Start(start)!;
