@@ -1,30 +1,44 @@
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
-/// <summary>How a direct block becomes a branch (docs/internals/direct.md).</summary>
+/// <summary>How a branch takes up a direct block: for good at the home's word, or for one statement (docs/internals/direct.md).</summary>
 public sealed partial class Branch
 {
     /// <summary>The block that is adopted, until that is confirmed.</summary>
     private DirectBlock? adopting;
 
-    /// <summary>The savepoints of an adopted block. They get the numbers from 1.</summary>
-    private TransactionMark[] adoptedSavepoints = [];
+    private JoinedPart? joined;
+
+    /// <summary>Savepoint 0, and then those of an adopted block.</summary>
+    private TransactionMark[] firstSavepoints = [new()];
+
+    /// <summary>The owner's rows under its lease; null without leases.</summary>
+    internal DirectRows? Direct { get; init; }
 
     public ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints)
     {
         lock (reign.Commits.Turn)
         {
-            adopting = reign.Blocks.Enter(block, statements) ?? throw LostBlock();
+            adopting = reign.Blocks.Enter(block, statements) ?? reign.Blocks.Enter(block, statements + 1) ?? throw LostBlock();
+        }
+
+        // The client has not heard of the last statement, and the home is going to repeat it.
+#if PLANTED_BUGS
+        if (!PlantedBugs.ForgetsUnansweredStatement)
+#endif
+        {
+            adopting.TakeBackTo(statements);
         }
 
         transaction.Dispose();
         transaction = adopting.Transaction;
-        adoptedSavepoints = [.. savepoints.Select(adopting.MarkAfter)];
+        firstSavepoints = [new(), .. savepoints.Select(adopting.MarkAfter)];
         var stages = new List<AdoptedStage>();
         TransactionMark earlier = adopting.MarkAfter(0);
-        foreach (TransactionMark mark in adoptedSavepoints.Append(adopting.MarkAfter(statements)))
+        foreach (TransactionMark mark in firstSavepoints.Skip(1).Append(adopting.MarkAfter(statements)))
         {
             given.Clear();
             transaction.WriteHomeLocks(earlier, mark, given);
@@ -40,6 +54,30 @@ public sealed partial class Branch
         (DirectBlock? block, adopting) = (adopting, null);
         return block?.Confirm() == false ? throw LostBlock() : default;
     }
+
+    public ValueTask JoinAsync(Guid block, int statements)
+    {
+        joined = (Direct is { } rows ? JoinedPart.TryJoin(rows, block, statements) : null) ?? throw Unavailable();
+        transaction.Dispose();
+        (transaction, firstSavepoints) = (joined.Transaction, [joined.Start]);
+        return default;
+    }
+
+    public ValueTask<bool> KeepAsync(IReadOnlyList<SpreadTable> tables)
+    {
+        EndStatements();
+        return new(joined?.TryKeep(tables) == true);
+    }
+
+    public ValueTask TakeBackAsync()
+    {
+        EndStatements();
+        joined?.TakeBack();
+        return default;
+    }
+
+    private static DbException Unavailable() =>
+        new(SqlStates.ConnectionFailure, "the replicaset cannot take part in the statement without the home replicaset now");
 
     private static DbException LostBlock() => new(
         SqlStates.SerializationFailure,

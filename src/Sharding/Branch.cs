@@ -150,7 +150,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
         (transaction.Ticket, transaction.RowLockUse) = (ticket, seizes ? RowLockUse.Seize : RowLockUse.Report);
-        locks = new BranchLocks(transaction, adoptedSavepoints, reign.Time);
+        locks = new BranchLocks(transaction, firstSavepoints, reign.Time);
         return default;
     }
 
@@ -325,7 +325,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
 
     public ValueTask DisposeAsync()
     {
-        if (preparedAs == default)
+        if (preparedAs == default && joined is null)
             transaction.NoteCommitted(isKnown: false); // a branch that has only read is not needed for the commit of the others
         return LeaveAsync();
     }
@@ -333,17 +333,25 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private ValueTask LeaveAsync()
     {
         adopting?.GiveUp();
+        EndStatements();
+        if (joined is not null)
+            joined.Leave();
+        else if (preparedAs == default)
+            transaction.Rollback();
+        else
+            reign.Parts.Orphan(preparedAs);
+        return EndCutAsync();
+    }
+
+    /// <summary>Ends the scans of the running statement, and of those that are suspended.</summary>
+    private void EndStatements()
+    {
         while (suspended.Count > 0)
         {
             _ = ResumeAsync();
         }
 
         EndScans();
-        if (preparedAs == default)
-            transaction.Rollback();
-        else
-            reign.Parts.Orphan(preparedAs);
-        return EndCutAsync();
     }
 
     private ValueTask<BranchRows> BeginScanAsync(Scan scan, CancellationToken stop = default)
@@ -376,7 +384,8 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         {
             if (result.Wait is Task<LockConflict> conflict)
                 return new BranchAnswer(WriteOutcome.MustWait) { Conflict = await conflict.ConfigureAwait(false) };
-            await result.Wait!.WaitAsync(statement).ConfigureAwait(false);
+            // a joined part meets the home's claim of the table, which may stand for long
+            await (joined is null ? result.Wait! : throw Unavailable()).WaitAsync(statement).ConfigureAwait(false);
         }
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         return new BranchAnswer(result.Outcome, result.Index?.Id ?? 0, given.WrittenMemory);

@@ -58,12 +58,12 @@ public sealed class BranchService : IAsyncDisposable
         if (asked.Cluster != cluster)
             throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {cluster}");
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var visit = new Visit(ending);
+        var visit = new Visit(ending) { IsOfHome = asked.Kind != StreamKind.OfOwner };
         Task fenced = Admit(asked, visit);
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts };
+            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts, Direct = direct };
             await (asked.Kind == StreamKind.Handshake ? ShakeAsync(asked, fenced, frames, serving, ending.Token) : serving.WaitAsync(EndEarlierAsync(fenced, ending.Token)).AsTask()).ConfigureAwait(false);
             await serving.RunAsync().ConfigureAwait(false);
         }
@@ -103,6 +103,11 @@ public sealed class BranchService : IAsyncDisposable
             // the database may be closed as soon as this is disposed of
             if (isDisposed)
                 throw new PeerException(PeerFailure.Refused, "the instance is no longer primary");
+            if (!visit.IsOfHome)
+            {
+                visits.Add(visit);
+                return Task.CompletedTask;
+            }
             if (LaterTerm(asked.Term) is { } later)
                 throw Older(asked, later);
             bool isLater = known is null || asked.IsLaterThan(known);
@@ -111,7 +116,7 @@ public sealed class BranchService : IAsyncDisposable
             if (isLater ? !asked.MayBeginEpoch : !asked.IsOfSameEpoch(known!) || (asked.IsOfUpgrade && !isShaken))
                 throw new PeerException(PeerFailure.Refused, "the stream is not of the present epoch", BranchWire.WrongEpoch);
             if (isLater)
-                (known, isShaken, fence) = (asked, false, FenceAsync(asked, fence, [.. visits]));
+                (known, isShaken, fence) = (asked, false, FenceAsync(asked, fence, [.. visits.Where(older => older.IsOfHome)]));
             visits.Add(visit);
             return fence;
         }
@@ -169,6 +174,8 @@ public sealed class BranchService : IAsyncDisposable
     /// <summary>One stream that is being served.</summary>
     private sealed class Visit(CancellationTokenSource ending)
     {
+        public required bool IsOfHome { get; init; }
+
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public async Task CancelAsync()

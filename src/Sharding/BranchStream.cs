@@ -18,6 +18,9 @@ internal sealed class BranchStream(
     private Branch? branch;
     private long term;
     private DbException? problem;
+
+    /// <summary>The error of the branch's JOIN.</summary>
+    private DbException? refusal;
     private Task? commit;
 
     /// <summary>The coordinator's span of the next call.</summary>
@@ -32,6 +35,8 @@ internal sealed class BranchStream(
     public required BranchCounters Counters { get; init; }
 
     public required PartOptions Parts { get; init; }
+
+    public required DirectRows? Direct { get; init; }
 
     private Branch Running => branch ?? throw new InvalidDataException("a call without a branch");
 
@@ -111,6 +116,10 @@ internal sealed class BranchStream(
         long began = isAnswered ? time.GetTimestamp() : 0;
         try
         {
+            if (call == BranchCall.TakeBack)
+                problem = null;
+            else if (refusal is not null && call != BranchCall.Begin)
+                throw refusal;
             if (isAnswered && problem is { } earlier)
             {
                 problem = null;
@@ -139,7 +148,7 @@ internal sealed class BranchStream(
             if (isAnswered)
                 await frames.SendAsync(failure, ending.Token).ConfigureAwait(false);
             else
-                problem ??= failure;
+                (problem, refusal) = (problem ?? failure, call == BranchCall.Join ? failure : refusal);
         }
     }
 
@@ -183,6 +192,14 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.CommitPrepared:
                 commit = await Running.CommitPreparedAsync().ConfigureAwait(false);
+                return default;
+            case BranchCall.Join:
+                await Join(new MsgPackReader(body.Span)).ConfigureAwait(false);
+                return default;
+            case BranchCall.Keep:
+                return new BranchReply(await Keep(new MsgPackReader(body.Span)).ConfigureAwait(false) ? 1 : 0, 0, 0, default);
+            case BranchCall.TakeBack:
+                await Running.TakeBackAsync().ConfigureAwait(false);
                 return default;
             default:
                 return await DoInStatementAsync(call, body).ConfigureAwait(false) with { Savepoint = Running.WriteCount };
@@ -269,7 +286,7 @@ internal sealed class BranchStream(
 
     private void Begin(MsgPackReader reader)
     {
-        branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts };
+        branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts, Direct = Direct };
         term = reader.ReadInt64();
     }
 
@@ -316,6 +333,10 @@ internal sealed class BranchStream(
 
         return Running.AdoptAsync(block, statements, savepoints);
     }
+
+    private ValueTask Join(MsgPackReader reader) => Running.JoinAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
+
+    private ValueTask<bool> Keep(MsgPackReader reader) => Running.KeepAsync(reader.ReadList(BranchWire.ReadTable));
 
     private ValueTask<BranchSample> Sample(MsgPackReader reader) => Running.SampleAsync(reader.ReadUInt32(), (int)reader.ReadInt64());
 
@@ -373,7 +394,7 @@ internal sealed class BranchStream(
 
     private async ValueTask LeaveAsync()
     {
-        problem = null;
+        (problem, refusal) = (null, null);
         if (branch is { } over)
             await over.DisposeAsync().ConfigureAwait(false);
         branch = null;

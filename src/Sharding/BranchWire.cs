@@ -85,6 +85,9 @@ internal enum BranchCall : byte
 
     KeepLocks = 13,
 
+    /// <summary>From an owner, since 0.3.0: the UUID of a block, and its statements here. If this fails, so do all calls of the branch.</summary>
+    Join = 14,
+
     /// <summary>As <see cref="Statement"/>, with a view that is <see cref="NoCut.Gated"/>; since 0.2.0 the fields of a <see cref="ReadScope"/> follow. From here on calls are answered.</summary>
     View = 16,
 
@@ -148,6 +151,12 @@ internal enum BranchCall : byte
     Adopt = 36,
 
     ConfirmAdoption = 37,
+
+    /// <summary>After JOIN, as the next: a list of tables. The answer's first number is 1 when the statement is kept.</summary>
+    Keep = 38,
+
+    /// <summary>Nothing. It never fails.</summary>
+    TakeBack = 39,
 
     /// <summary>The number of a cut. The answer's numbers are 1 when the image is open, and the activity. Since 0.3.0, as the next three.</summary>
     Image = 48,
@@ -245,6 +254,9 @@ internal enum StreamKind
 
     /// <summary>It is refused unless its epoch has had one.</summary>
     AfterHandshake,
+
+    /// <summary>An owner coordinates. It belongs to no epoch, and its branches begin with <see cref="BranchCall.Join"/>.</summary>
+    OfOwner,
 }
 
 /// <summary>What the coordinator says when it opens a stream.</summary>
@@ -262,7 +274,7 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
     public byte[] Encode()
     {
         var writer = new MsgPackWriter(128);
-        writer.WriteArrayHead(IsOfUpgrade ? 7 : 8);
+        writer.WriteArrayHead(IsOfUpgrade ? 7 : Kind == StreamKind.OfOwner ? 9 : 8);
         writer.WriteInt64(BranchWire.Version);
         writer.WriteString(Cluster.ToString("D"));
         writer.WriteString(Name);
@@ -272,6 +284,8 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
         writer.WriteBoolean(Kind == StreamKind.Handshake);
         if (!IsOfUpgrade)
             writer.WriteBoolean(Kind == StreamKind.First);
+        if (Kind == StreamKind.OfOwner)
+            writer.WriteBoolean(true);
         return writer.ToArray();
     }
 
@@ -283,7 +297,7 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
             && reader.TryReadString(out ReadOnlySpan<byte> uuid) && Guid.TryParse(uuid, out Guid cluster) && reader.TryReadString(out ReadOnlySpan<byte> name)
             && reader.TryReadInt64(out long term) && reader.TryReadString(out ReadOnlySpan<byte> life) && Guid.TryParse(life, out Guid process)
             && reader.TryReadInt64(out long epoch) && reader.TryReadBoolean(out bool isHandshake)
-            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, epoch, KindOf(isHandshake, fields > 7 && reader.TryReadBoolean(out bool isFirst) ? isFirst : null))
+            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, epoch, fields > 8 ? StreamKind.OfOwner : KindOf(isHandshake, fields > 7 && reader.TryReadBoolean(out bool isFirst) ? isFirst : null))
             : throw new PeerException(PeerFailure.Refused, $"invalid request for a transaction stream: expected protocol version {BranchWire.Version}");
     }
 

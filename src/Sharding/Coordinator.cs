@@ -75,7 +75,7 @@ public interface ITierPlaces
 /// The coordinator of all transactions on spread tables (docs/internals/sharding.md): one for each reign of the home's primary. Everything that has to outlive it is in rows: maps (<see cref="ShardMap"/>) and decisions
 /// (<see cref="Decisions"/>).
 /// </summary>
-public sealed partial class Coordinator : IShards, IAsyncDisposable
+public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposable
 {
     private readonly IOwners owners;
     private readonly CoordinatorEnvironment environment;
@@ -134,10 +134,6 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal TimeProvider Time => environment.Time;
 
-    internal bool AreMembersCurrent => environment.AreMembersCurrent();
-
-    internal int MostUnheardWrites => environment.MostUnheardWrites;
-
     internal Decisions Decisions => deciding.Decisions;
 
     internal Decider Decider => deciding.Decider;
@@ -157,6 +153,22 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     /// <summary>Counts changes of maps: each is counted when it can be seen at home, before any owner gives up a row.</summary>
     internal long MapChanges => Volatile.Read(ref mapChanges);
+
+    string ICoordinator.Here => Home;
+
+    TimeProvider ICoordinator.Time => Time;
+
+    ShardMaps ICoordinator.Maps => Maps;
+
+    long ICoordinator.MapChanges => MapChanges;
+
+    LockHolders ICoordinator.Locks => Locks;
+
+    UpgradeGate ICoordinator.Gate => Gate;
+
+    int ICoordinator.MostUnheardWrites => environment.MostUnheardWrites;
+
+    bool ICoordinator.MayExchange => environment.AreMembersCurrent();
 
     /// <inheritdoc/>
     public bool IsSpread(uint spaceId) => Volatile.Read(ref spread).Contains(spaceId);
@@ -191,11 +203,11 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public IReadOnlyList<Transaction> BlockersOf(Transaction home) => [.. Locks.Of(Locks.WaitOf(home)?.Holders ?? [])];
 
     /// <inheritdoc/>
-    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) =>
+    public bool IsHere(Transaction home, SpreadTable table, int bucket, bool writes) =>
         Maps.Seen(home, table).IsAt(Home, bucket) && !(writes && KeysOf(table.SpaceId) is not null);
 
     /// <inheritdoc/>
-    public bool IsAtHomeNow(Transaction home, SpreadTable table, int bucket) => Maps.Newest(home, table).IsAt(Home, bucket);
+    public bool IsHereNow(Transaction home, SpreadTable table, int bucket) => Maps.Newest(home, table).IsAt(Home, bucket);
 
     /// <inheritdoc/>
     public ValueTask<IDisposable> AnnounceChangeAsync() => Leases.AnnounceAsync(0);
@@ -239,4 +251,29 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.environment, self.life.Token), this);
 
     internal void NoteMapChange() => Interlocked.Increment(ref mapChanges);
+
+    Coordinator ICoordinator.RequireHome() => this;
+
+    Owner ICoordinator.Owner(string name) => Owner(name);
+
+    BucketKeys? ICoordinator.KeysOf(uint spaceId) => KeysOf(spaceId);
+
+    ValueTask<Place> ICoordinator.BeginAsync(string owner, IsolationLevel isolation, CancellationToken cancel) =>
+        Owner(owner).BeginAsync(isolation, cancel);
+
+    /// <summary>The home has no prepared parts, so any view will do.</summary>
+    ValueTask ICoordinator.OpenHereAsync(ReadScope scope, Transaction local, CancellationToken cancel) => default;
+
+    ValueTask<IMoment> ICoordinator.CutAsync(
+        IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel) =>
+        new(Cuts.RequestAsync(owners, deciders, uses, cancel));
+
+    ValueTask<bool> ICoordinator.TryUseAsync(IMoment moment, ReadScope scope, Transaction local, CancellationToken cancel)
+    {
+#if PLANTED_BUGS
+        if (!PlantedBugs.ReadsMapEarly)
+#endif
+        local.RenewView(moment.Home!.View);
+        return new(true);
+    }
 }

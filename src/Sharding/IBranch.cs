@@ -98,13 +98,24 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Says how far the replicaset's log is. A branch with a ticket waits for the lease, so the answer proves that its locks stand.</summary>
     ValueTask<LogProgress> ProgressAsync();
 
-    /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
+    /// <summary>As the first call: the branch goes on with the transaction of a direct block. It takes back one statement that the client has not heard of. 40001 when the block is lost.</summary>
     /// <param name="savepoints">For each savepoint, the number of statements before it.</param>
     /// <returns>The block's state at each savepoint, and its present one.</returns>
     ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints);
 
     /// <summary>The home holds the block's table locks now. 40001 when the lease has not held until now.</summary>
     ValueTask ConfirmAdoptionAsync();
+
+    /// <summary>As the first call of an owner: the branch runs one statement in this replicaset's part of a block.</summary>
+    /// <param name="statements">Those that the part has run; 0 begins it.</param>
+    ValueTask JoinAsync(Guid block, int statements);
+
+    /// <summary>Ends the statement of a joined part. False when it was taken back instead.</summary>
+    /// <param name="tables">Those that it may have written.</param>
+    ValueTask<bool> KeepAsync(IReadOnlyList<SpreadTable> tables);
+
+    /// <summary>Takes the statement of a joined part back, even after <see cref="KeepAsync"/>.</summary>
+    ValueTask TakeBackAsync();
 
     /// <summary>Ends the running statement.</summary>
     /// <param name="takesBack">Its writes are undone.</param>

@@ -39,7 +39,7 @@ internal sealed class OwnerLinks
         {
             (long of, StreamKind kind) = await handshakes.ShakeAsync(after: 0, cancel).ConfigureAwait(false) is { } shaken
                 ? (shaken, StreamKind.AfterHandshake)
-                : (Epoch, primary is null ? StreamKind.First : StreamKind.Further);
+                : (Epoch, options.IsOfOwner ? StreamKind.OfOwner : primary is null ? StreamKind.First : StreamKind.Further);
             try
             {
                 return TakeIdle() ?? await OpenAsync(of, kind, cancel).ConfigureAwait(false);
@@ -119,7 +119,7 @@ internal sealed class OwnerLinks
         var link = new BranchLink(stream, of, options.Time, () => options.AddressOf(replicaset) is not { } now || now == address, lost => GiveUp(lost.Epoch))
         {
             Replicaset = replicaset,
-            TakesTraces = kind is StreamKind.First or StreamKind.Further || (kind == StreamKind.AfterHandshake && handshakes.TakesTraces),
+            TakesTraces = kind is StreamKind.First or StreamKind.Further or StreamKind.OfOwner || (kind == StreamKind.AfterHandshake && handshakes.TakesTraces),
         };
         lock (gate)
         {

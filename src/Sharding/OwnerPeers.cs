@@ -9,6 +9,9 @@ namespace Picodata.Sharding;
 /// <param name="FailoverTime">As <see cref="CoordinatorEnvironment.FailoverTime"/> of the home.</param>
 public sealed record OwnerPeers(string Replicaset, IPeerNetwork Network, Func<string?> HomeAddress, TimeSpan FailoverTime)
 {
+    /// <summary>Gives the name of the home replicaset.</summary>
+    public required Func<string?> Home { get; init; }
+
     /// <summary>Gives the iproto address of a replicaset's primary; null when it has none.</summary>
     public required Func<string, string?> AddressOf { get; init; }
 

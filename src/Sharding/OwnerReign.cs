@@ -23,11 +23,11 @@ public sealed class OwnerReign : IAsyncDisposable
             FateOf = peers?.FateOf ?? (_ => ReplicasetFate.Member),
             AreAllUpgraded = peers?.AreAllUpgraded ?? (() => false),
         };
-        var decisions = new Decisions(database, reign: 0, log);
-        Decider = new Decider(decisions, Wire, work, (owner, id) => Wire.TellAsync(owner, PartCall.Commit, id));
+        Decisions = new Decisions(database, reign: 0, log);
+        Decider = new Decider(Decisions, Wire, work, (owner, id) => Wire.TellAsync(owner, PartCall.Commit, id));
         Parts = new PreparedParts(this, work, log);
         Questions = new PartQuestions(this, work, log);
-        Desk = new PartDesk(work, Decider, this);
+        Desk = new PartDesk(work, Decider, this, cuts: null);
         Parts.TakeUp();
 
         ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
@@ -47,6 +47,8 @@ public sealed class OwnerReign : IAsyncDisposable
     internal OpenBlocks Blocks { get; } = new();
 
     internal PartWire Wire { get; }
+
+    internal Decisions Decisions { get; }
 
     internal Decider Decider { get; }
 

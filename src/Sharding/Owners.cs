@@ -27,9 +27,12 @@ public sealed record OwnersOptions
     public required Func<long> Definitions { get; init; }
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>An owner coordinates, not the home.</summary>
+    internal bool IsOfOwner { get; init; }
 }
 
-/// <summary>The coordinator's side of <see cref="BranchWire"/>, for one reign of the home's primary. Disposing ends all streams. Thread-safe.</summary>
+/// <summary>The coordinator's side of <see cref="BranchWire"/>, for one reign of a primary. Disposing ends all streams. Thread-safe.</summary>
 public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger log) : IOwners, IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, OwnerLinks> owners = new(StringComparer.Ordinal);

@@ -18,6 +18,9 @@ internal sealed class RemoteBranch : IBranch
     private int savepoint, before, savepoints;
     private bool mayBePrepared, hasView, hasTicket, isOver;
 
+    /// <summary>A cancelled call ends the stream, and nobody would know when the owner has freed the part that it has joined.</summary>
+    private bool ignoresCancel;
+
     public RemoteBranch(BranchLink link, IsolationLevel isolation, OwnersOptions options, Action<BranchLink> free)
     {
         (this.link, this.options, this.free, keepsView) = (link, options, free, isolation != IsolationLevel.ReadCommitted);
@@ -106,6 +109,28 @@ internal sealed class RemoteBranch : IBranch
     {
         link.Open(BranchCall.ConfirmAdoption);
         await CallAsync().ConfigureAwait(false);
+    }
+
+    public ValueTask JoinAsync(Guid block, int statements)
+    {
+        ignoresCancel = statements > 0;
+        MsgPackWriter call = link.Open(BranchCall.Join);
+        call.WriteBinary(block.ToByteArray());
+        call.WriteInt64(statements);
+        return default;
+    }
+
+    public async ValueTask<bool> KeepAsync(IReadOnlyList<SpreadTable> tables)
+    {
+        MsgPackWriter call = link.Open(BranchCall.Keep);
+        call.WriteList(tables, table => BranchWire.WriteTable(call, table));
+        return (await link.CallAsync(CancellationToken.None).ConfigureAwait(false)).First != 0;
+    }
+
+    public async ValueTask TakeBackAsync()
+    {
+        link.Open(BranchCall.TakeBack);
+        await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     public ValueTask SuspendAsync()
@@ -371,7 +396,7 @@ internal sealed class RemoteBranch : IBranch
 
     private MsgPackWriter BeginStatement(BranchCall kind, ReadScope scope, CancellationToken cancel)
     {
-        (statement, before, hasView) = (cancel, savepoint, kind != BranchCall.Statement);
+        (statement, before, hasView) = (ignoresCancel ? default : cancel, savepoint, kind != BranchCall.Statement);
         MsgPackWriter call = link.Open(kind);
         call.WriteInt64(options.Definitions());
         call.WriteUInt64(scope.SpaceId);

@@ -96,10 +96,7 @@ internal sealed class ShardMap
 
     /// <summary>Who has the rows that a statement reads.</summary>
     public IReadOnlyList<string> OwnersOf(in ShardAccess access) =>
-        access.Key.IsEmpty ? owners : [OwnerOf(BucketOf(access))];
-
-    /// <summary>Of an access that has a key.</summary>
-    public static int BucketOf(in ShardAccess access) => BucketHash.Of(access.Key.Span, [.. Enumerable.Range(0, access.Table.KeyFields.Count)], access.Table.BucketCount);
+        access.Bucket == SpreadTable.AllBuckets ? owners : [OwnerOf(access.Bucket)];
 
     /// <summary>Buckets of a replicaset.</summary>
     public int CountOf(string owner) => Array.IndexOf(owners, owner) is var place and >= 0 ? ownerOf.Count(of => of == place) : 0;

@@ -52,23 +52,23 @@ internal sealed partial class ShardedTransaction
             return ChangesMap ? await CommitMapAsync().ConfigureAwait(false) : home.Commit();
         await (written.Length == 1 && !home.HasWrites
             ? CommitOneAsync(written[0])
-            : new BranchCommit(coordinator, home, written) { ChangesMap = ChangesMap, Tables = [.. (usedTables ?? []).Values] }.RunAsync()).ConfigureAwait(false);
+            : new BranchCommit(coordinator.RequireHome(), home, written) { ChangesMap = ChangesMap, Tables = [.. (usedTables ?? []).Values] }.RunAsync()).ConfigureAwait(false);
         return 0;
     }
 
     private async ValueTask<long> CommitMapAsync()
     {
         using UpgradeGate.Passage? passage = await coordinator.Gate.EnterAsync([]).ConfigureAwait(false);
-        using CommitTurn.Entry entry = await coordinator.Commits.EnterAsync().ConfigureAwait(false);
+        using CommitTurn.Entry entry = await coordinator.RequireHome().Commits.EnterAsync().ConfigureAwait(false);
         long number = home.Commit();
-        coordinator.NoteMapChange();
+        coordinator.RequireHome().NoteMapChange();
         return number;
     }
 
     /// <summary>One owner has all that was written: its commit is the transaction's.</summary>
     private async Task CommitOneAsync(Place place)
     {
-        await ReadWait.Retriable(coordinator.Database.WaitDurableAsync(home.RestsOnLsn, CancellationToken.None)).ConfigureAwait(false);
+        await ReadWait.Retriable(coordinator.RequireHome().Database.WaitDurableAsync(home.RestsOnLsn, CancellationToken.None)).ConfigureAwait(false);
         Task durable;
         using (UpgradeGate.Passage? passage = await coordinator.Gate.EnterAsync([place]).ConfigureAwait(false))
         {

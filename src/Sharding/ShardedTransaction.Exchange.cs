@@ -10,12 +10,12 @@ internal sealed partial class ShardedTransaction
     {
         Reach[] read = [.. tables.Select(ReachOf)];
         ShardMap map = read[0].Map;
-        if (!coordinator.AreMembersCurrent || !Array.TrueForAll(read, other => map.IsLike(other.Map)) || !AreTogether(tables))
+        if (!coordinator.MayExchange || !Array.TrueForAll(read, other => map.IsLike(other.Map)) || !AreTogether(tables))
         {
             return null;
         }
 
-        List<string> names = [.. read.SelectMany(table => table.Owners).Distinct().OrderBy(name => name != coordinator.Home).ThenBy(name => name, StringComparer.Ordinal)];
+        List<string> names = [.. read.SelectMany(table => table.Owners).Distinct().OrderBy(name => name != coordinator.Here).ThenBy(name => name, StringComparer.Ordinal)];
         Dictionary<string, int> numbers = names.Index().ToDictionary(place => place.Item, place => place.Index);
         ushort[] placeOfBucket = new ushort[map.BucketCount];
         for (int i = 0; i < placeOfBucket.Length; i++)
@@ -30,7 +30,7 @@ internal sealed partial class ShardedTransaction
     public IReadOnlyList<IndexCursor> Run(ExchangePlaces places, Func<int, byte[]> fragmentFor, Func<byte[], IndexCursor> atHome, bool isHeld)
     {
         var cursors = new List<IndexCursor>();
-        bool isAtHome = places.Names[0] == coordinator.Home;
+        bool isAtHome = places.Names[0] == coordinator.Here;
         for (int place = isAtHome ? 1 : 0; place < places.Names.Count; place++)
         {
             string owner = places.Names[place];

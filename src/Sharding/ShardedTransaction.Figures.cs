@@ -37,5 +37,5 @@ internal sealed partial class ShardedTransaction
         });
     }
 
-    private IndexCursor AtHome(IndexCursor rows) => MeterOf(coordinator.Home)?.Count(rows) ?? rows;
+    private IndexCursor AtHome(IndexCursor rows) => MeterOf(coordinator.Here)?.Count(rows) ?? rows;
 }

@@ -18,7 +18,7 @@ internal sealed partial class ShardedTransaction
     {
         if (IsForLife)
             throw new DbException(SqlStates.FeatureNotSupported, "a table that is sharded over several replicasets cannot be changed in REPEATABLE READ", hint: "run the statement in READ COMMITTED");
-        foreach (string owner in coordinator.Maps.Newest(home, table).Owners.Where(owner => owner != coordinator.Home))
+        foreach (string owner in coordinator.Maps.Newest(home, table).Owners.Where(owner => owner != coordinator.Here))
             BringHomeAsync(table, locks.Admit(PlaceOf(owner, needsView: false))).GetAwaiter().GetResult();
         Forget(table);
         return null;
@@ -39,7 +39,7 @@ internal sealed partial class ShardedTransaction
         SpreadTable table = found.Table;
         foreach (IGrouping<string, int> group in found.Buckets.GroupBy(coordinator.Maps.Seen(home, table).OwnerOf).ToList())
         {
-            if (group.Key == coordinator.Home)
+            if (group.Key == coordinator.Here)
             {
                 using IndexCursor rows = home.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false);
                 while (rows.MoveNext())
@@ -126,7 +126,7 @@ internal sealed partial class ShardedTransaction
     public void WriteMap(SpreadTable table, ShardMap map)
     {
         byte[] key = ShardMap.KeyOf(table.SpaceId);
-        byte[] row = map.ToRow(table.SpaceId, coordinator.Gate.IsUpgraded, coordinator.Database.AppliedLsn);
+        byte[] row = map.ToRow(table.SpaceId, coordinator.Gate.IsUpgraded, coordinator.RequireHome().Database.AppliedLsn);
         Expect(home.TryGetLatest(SystemSpaces.Schema, key, out _) ? home.Update(SystemSpaces.Schema, key, row) : home.Insert(SystemSpaces.Schema, row));
     }
 
@@ -182,7 +182,7 @@ internal sealed partial class ShardedTransaction
     private async Task<(ReadOnlyMemory<byte> Rows, int Length)> TakeAsync(SpreadTable table, string from, ReadOnlyMemory<byte> keys)
     {
         int end = 0;
-        if (from != coordinator.Home)
+        if (from != coordinator.Here)
         {
             while (end < keys.Length && end < KeysLength)
                 end += Branch.LengthOfFirst(keys.Span[end..]);
@@ -213,7 +213,7 @@ internal sealed partial class ShardedTransaction
     {
         if (rows.IsEmpty)
             return;
-        if (target != coordinator.Home)
+        if (target != coordinator.Here)
         {
             await WriteAllAsync(PlaceOf(target, needsView: false), BranchWrite.Insert, table, rows).ConfigureAwait(false);
             return;

@@ -27,9 +27,9 @@ internal sealed partial class ShardedTransaction
     {
         Reach seen = ReachOf(table);
         string[] owners = PlacesOfKey(table, indexId) is { } places ? [seen.Map.OwnerOf(BucketHash.Of(key, places, table.BucketCount))] : [.. seen.Owners];
-        if (!owners.Contains(coordinator.Home) || !home.TryGet(table.SpaceId, indexId, key, out tuple))
+        if (!owners.Contains(coordinator.Here) || !home.TryGet(table.SpaceId, indexId, key, out tuple))
             return TryGetElsewhere(owners, table.SpaceId, indexId, key, isLatest: false, out tuple);
-        MeterOf(coordinator.Home)?.CountRow(tuple.Length);
+        MeterOf(coordinator.Here)?.CountRow(tuple.Length);
         return true;
     }
 
@@ -38,7 +38,7 @@ internal sealed partial class ShardedTransaction
         ShardMap map = coordinator.Maps.Newest(home, table);
         string[] owners = PlacesOfKey(table, indexId) is { } places ? [map.OwnerOf(BucketHash.Of(key, places, table.BucketCount))] : [.. map.Owners];
         Array.ForEach(owners, WaitApplied);
-        return (owners.Contains(coordinator.Home) && home.TryGetLatest(table.SpaceId, indexId, key, out tuple)) || TryGetElsewhere(owners, table.SpaceId, indexId, key, isLatest: true, out tuple);
+        return (owners.Contains(coordinator.Here) && home.TryGetLatest(table.SpaceId, indexId, key, out tuple)) || TryGetElsewhere(owners, table.SpaceId, indexId, key, isLatest: true, out tuple);
     }
 
     public bool AreTogether(IReadOnlyList<SpreadTable> tables)
@@ -50,23 +50,23 @@ internal sealed partial class ShardedTransaction
     public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
     {
         string[] owners = [.. tables.SelectMany(table => ReachOf(table).Owners).Distinct()];
-        PlaceCursor[] elsewhere = [.. owners.Where(owner => owner != coordinator.Home).Select(owner =>
+        PlaceCursor[] elsewhere = [.. owners.Where(owner => owner != coordinator.Here).Select(owner =>
         {
             MeterOf(owner)?.CountSent(fragment.Length);
             return RowsAt(owner, (branch, unwanted) => branch.RunAsync(fragment, unwanted));
         })];
         fragments.AddRange(elsewhere);
-        return owners.Contains(coordinator.Home) ? [AtHome(atHome()), .. elsewhere] : elsewhere;
+        return owners.Contains(coordinator.Here) ? [AtHome(atHome()), .. elsewhere] : elsewhere;
     }
 
     public IndexCursor OpenCursor(SpreadTable table, uint indexId, in KeyRange range, bool descending)
     {
         Reach seen = ReachOf(table);
-        bool isAtHome = seen.Owners.Contains(coordinator.Home);
+        bool isAtHome = seen.Owners.Contains(coordinator.Here);
         if (isAtHome && seen.Owners.Count == 1)
             return AtHome(home.OpenCursor(table.SpaceId, indexId, in range, descending));
         var copy = new KeyRange(range.From.ToArray(), range.FromInclusive, range.To.ToArray(), range.ToInclusive);
-        List<IndexCursor> cursors = [.. seen.Owners.Where(owner => owner != coordinator.Home).Select(owner => RowsAt(owner, (branch, _) => branch.ScanAsync(table.SpaceId, indexId, copy, descending)))];
+        List<IndexCursor> cursors = [.. seen.Owners.Where(owner => owner != coordinator.Here).Select(owner => RowsAt(owner, (branch, _) => branch.ScanAsync(table.SpaceId, indexId, copy, descending)))];
         if (isAtHome)
             cursors.Add(AtHome(home.OpenCursor(table.SpaceId, indexId, in range, descending)));
         return cursors.Count == 1 ? cursors[0] : new PlacesCursor(home.OrderOf(table.SpaceId, indexId), cursors, descending);
@@ -75,12 +75,12 @@ internal sealed partial class ShardedTransaction
     public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
         Wait(new KeySearch(home, table.SpaceId, indexId).FindMissingAsync(keys, key =>
             ReachOf(table).Map.OwnerOf(BucketHash.Of(key.Span, PlacesOfKey(table, indexId)!, table.BucketCount)) is var owner
-            && owner != coordinator.Home ? PlaceOf(owner, needsView: true) : null));
+            && owner != coordinator.Here ? PlaceOf(owner, needsView: true) : null));
 
     public void TryDefinition(SpreadTable table)
     {
         byte[] description = DefinitionTrial.Describe(home, table.SpaceId);
-        Wait(Task.WhenAll(ReachOf(table).Owners.Where(owner => owner != coordinator.Home)
+        Wait(Task.WhenAll(ReachOf(table).Owners.Where(owner => owner != coordinator.Here)
             .Select(owner => PlaceOf(owner, needsView: true).AskAsync(branch => branch.TryDefinitionAsync(description)))));
     }
 
@@ -123,7 +123,7 @@ internal sealed partial class ShardedTransaction
         WriteResult result = OwnerToWrite(table, tuple, isTuple: true, out string? owner);
         if (owner is null)
             return result;
-        if (owner == coordinator.Home)
+        if (owner == coordinator.Here)
             return home.Insert(table.SpaceId, tuple);
         using LockClient.Operation operation = locks.Begin(table.SpaceId);
         result = locks.AtHome.LockKeys(tuple, default);
@@ -138,7 +138,7 @@ internal sealed partial class ShardedTransaction
         result = OwnerToWrite(table, newTuple, isTuple: true, out string? to);
         if (to is null)
             return result;
-        if (from == coordinator.Home && to == from)
+        if (from == coordinator.Here && to == from)
             return home.Update(table.SpaceId, oldPrimaryKey, newTuple);
         if (from == to)
             return Change(table, from, BranchWrite.Update, oldPrimaryKey, newTuple);
@@ -159,7 +159,7 @@ internal sealed partial class ShardedTransaction
         WriteResult result = OwnerToWrite(table, primaryKey, isTuple: false, out string? owner);
         if (owner is null)
             return result;
-        return owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, write, primaryKey, default);
+        return owner == coordinator.Here ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, write, primaryKey, default);
     }
 
     /// <summary>
@@ -186,7 +186,7 @@ internal sealed partial class ShardedTransaction
         string now = map.OwnerOf(bucket);
         if ((locking.AsFound || (IsForLife && locking != RowLocking.ForKey)) && ReachOf(table).Map.OwnerOf(bucket) != now)
             return new WriteResult(IsForLife ? WriteOutcome.Conflict : WriteOutcome.Gone);
-        if (now != coordinator.Home && locking != RowLocking.ForKey)
+        if (now != coordinator.Here && locking != RowLocking.ForKey)
             (usedTables ??= [])[table.SpaceId] = table;
         owner = now;
         return default;
@@ -199,7 +199,7 @@ internal sealed partial class ShardedTransaction
     private RowRouter RouterOf(SpreadTable table, bool isTuple, RowLocking locking) => (row, out place) =>
     {
         WriteResult result = OwnerToWrite(table, row, isTuple, out string? owner, locking);
-        place = owner is null || owner == coordinator.Home ? null : locks.Admit(PlaceOf(owner, locking.AsFound));
+        place = owner is null || owner == coordinator.Here ? null : locks.Admit(PlaceOf(owner, locking.AsFound));
         return result;
     };
 
@@ -209,7 +209,7 @@ internal sealed partial class ShardedTransaction
         WriteResult result = OwnerToWrite(table, primaryKey, isTuple: false, out string? owner, locking);
         if (owner is null)
             return result;
-        if (owner == coordinator.Home)
+        if (owner == coordinator.Here)
             return locking.Apply(home, table.SpaceId, primaryKey, out tuple);
         using LockClient.Operation operation = locks.Begin(table.SpaceId);
         result = locks.AtHome.LockRow(primaryKey, locking.Mode);
@@ -233,7 +233,7 @@ internal sealed partial class ShardedTransaction
     /// <summary>Before a read that has no view and waits for no writer. An owner of 0.2.0 does not look whether one of the home's parts is decided.</summary>
     private void WaitApplied(string owner)
     {
-        if (owner != coordinator.Home && !coordinator.Gate.IsUpgraded)
+        if (owner != coordinator.Here && !coordinator.Gate.IsUpgraded)
             coordinator.Gate.AppliedAsync(coordinator.Owner(owner)).Wait(cancel);
     }
 
@@ -309,7 +309,7 @@ internal sealed partial class ShardedTransaction
     private bool TryGetElsewhere(string[] owners, uint spaceId, uint indexId, ReadOnlySpan<byte> fullKey, bool isLatest, out ReadOnlySpan<byte> tuple)
     {
         byte[] key = fullKey.ToArray();
-        Task<byte[]>[] answers = [.. owners.Where(owner => owner != coordinator.Home).Select(owner => RowAtAsync(owner, spaceId, indexId, key, isLatest))];
+        Task<byte[]>[] answers = [.. owners.Where(owner => owner != coordinator.Here).Select(owner => RowAtAsync(owner, spaceId, indexId, key, isLatest))];
         tuple = default;
         foreach (Task<byte[]> answer in answers)
         {
@@ -326,9 +326,8 @@ internal sealed partial class ShardedTransaction
             return table.KeyInPrimary;
         if (!keyPlaces.TryGetValue((table.SpaceId, indexId), out int[]? places))
         {
-            List<KeyPart> parts = [.. home.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? []];
-            places = [.. table.KeyFields.Select(field => parts.FindIndex(part => part.Field == field && part.Path is null))];
-            keyPlaces.Add((table.SpaceId, indexId), places = places.Contains(-1) ? null : places);
+            IEnumerable<KeyPart> parts = home.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? [];
+            keyPlaces.Add((table.SpaceId, indexId), places = table.KeyInIndex(parts.Select(part => part.Path is null ? (int)part.Field : -1)));
         }
         return places;
     }

@@ -50,7 +50,7 @@ internal sealed partial class ShardedTransaction
     private async ValueTask<long> CertifyAndCommitAsync(Place[] used, Place[] written)
     {
         Place[] read = [.. used.Except(written)];
-        TaskCompletionSource<bool>? commit = read.Length > 0 ? coordinator.CertifiedCommits.Begin() : null;
+        TaskCompletionSource<bool>? commit = read.Length > 0 ? coordinator.RequireHome().CertifiedCommits.Begin() : null;
         bool wasGuarded = true;
         try
         {
@@ -71,7 +71,7 @@ internal sealed partial class ShardedTransaction
         {
             if (commit is not null)
             {
-                coordinator.CertifiedCommits.End(commit, wasGuarded);
+                coordinator.RequireHome().CertifiedCommits.End(commit, wasGuarded);
             }
         }
     }

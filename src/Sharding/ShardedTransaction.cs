@@ -5,12 +5,13 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// One transaction over the home and other replicasets (docs/internals/sharding.md, "A statement"): which places it uses, and its statements.
+/// One transaction over its coordinator's replicaset and others (docs/internals/sharding.md, "A statement"): which places it uses, and its statements.
+/// <c>home</c> is its part at the coordinator, also when that is an owner.
 ///
 /// T1 Rows and unique keys are locked where the rows are (docs/internals/row-locks.md).
 /// T2 A place is read in a view of the statement's moment only. T3 Where a row is written is told by the newest map, which stays while the table's Write lock is held; in REPEATABLE READ it must be that of the view too.
 /// </summary>
-internal sealed partial class ShardedTransaction(Coordinator coordinator, Transaction home, IsolationLevel isolation) : IShardedTransaction
+internal sealed partial class ShardedTransaction(ICoordinator coordinator, Transaction home, IsolationLevel isolation) : IShardedTransaction
 {
     /// <summary>How often a statement at one place looks for it before it takes a cut: buckets move, and connections break.</summary>
     private const int Attempts = 3;
@@ -99,6 +100,15 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     public void Dispose() => Rollback();
 
+    /// <summary>Leaves its branches and its part here to the caller. Returns the tables that it may have written in the branches.</summary>
+    public SpreadTable[] Detach()
+    {
+        locks.End();
+        EndStatement();
+        isOver = true;
+        return [.. (usedTables ?? []).Values];
+    }
+
     private void EndStatement(bool takesBack)
     {
         if (!isRunning)
@@ -115,7 +125,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     /// <summary>The table and the bucket that all reads have in common, if any.</summary>
     private static ReadScope ScopeOf(ShardAccess[] reads) => reads
-        .Select(read => new ReadScope(read.Table.SpaceId, read.Key.IsEmpty ? 0 : ShardMap.BucketOf(read)))
+        .Select(read => new ReadScope(read.Table.SpaceId, read.Bucket))
         .Aggregate((one, other) => new ReadScope(one.SpaceId == other.SpaceId ? one.SpaceId : 0, one.Bucket == other.Bucket ? one.Bucket : 0));
 
     /// <summary>A statement that reads at one place needs no cut. Its buckets must still be there when the view is open.</summary>
@@ -126,13 +136,18 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             long moves = coordinator.MapChanges;
             home.RenewView();
             string[] owners = [.. Reaches(reads)];
-            if (owners.Length != 1 || readsHome || reach.Values.Any(table => table.Owners.Contains(coordinator.Home)) || (scope.Bucket == 0 && !coordinator.Gate.IsUpgraded))
-                return owners.Length == 0;
+            if (owners.Length == 0)
+            {
+                await coordinator.OpenHereAsync(scope, home, cancel).ConfigureAwait(false);
+                return true;
+            }
+            if (owners.Length != 1 || readsHome || reach.Values.Any(table => table.Owners.Contains(coordinator.Here)) || (scope.Bucket == 0 && !coordinator.Gate.IsUpgraded))
+                return false;
             Place place = Entered(await PlaceAsync(owners[0]).ConfigureAwait(false));
             try
             {
                 if (!await (coordinator.Gate.TryOpenAloneAsync(place.Owner, () => place.OpenViewAsync(statement, NoCut.Gated, scope, cancel), cancel)
-                    ?? place.OpenViewAsync(statement, NoCut.Alone, scope, cancel)).ConfigureAwait(false))
+                    ?? place.OpenViewAsync(statement, NoCut.Alone, scope, cancel).WaitAsync(cancel)).ConfigureAwait(false))
                 {
                     return false;
                 }
@@ -172,7 +187,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         while (true)
         {
             home.RenewView();
-            earlierCommits = IsSerializable ? coordinator.CertifiedCommits.Running : [];
+            earlierCommits = IsSerializable ? coordinator.RequireHome().CertifiedCommits.Running : [];
             string[] owners = [.. wanted().Except(search.Away)];
             if (owners.Length == 0)
                 return;
@@ -188,15 +203,13 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     private async ValueTask<bool> TryOpenTogetherAsync(MomentSearch search, string[] reached, Func<IEnumerable<string>> wanted, ReadScope scope)
     {
         using IMoment moment = await search.NextAsync(reached).ConfigureAwait(false);
-#if PLANTED_BUGS
-        if (!PlantedBugs.ReadsMapEarly)
-#endif
-        home.RenewView(moment.Home.View);
-        earlierCommits = IsSerializable ? moment.Home.EarlierCommits : [];
+        bool hasViewHere = await coordinator.TryUseAsync(moment, scope, home, cancel).ConfigureAwait(false);
+        earlierCommits = IsSerializable ? moment.Home!.EarlierCommits : [];
 
         // all that were reached get views: a branch for life without one would miss conflicts
         return wanted().Except(search.Away).All(reached.Contains)
-            && await search.TryOpenAsync(moment, Array.ConvertAll(reached, owner => places[owner]), (place, cut) => Entered(place).OpenViewAsync(statement, cut, scope, cancel)).ConfigureAwait(false);
+            && await search.TryOpenAsync(moment, Array.ConvertAll(reached, owner => places[owner]), (place, cut) => Entered(place).OpenViewAsync(statement, cut, scope, cancel)).ConfigureAwait(false)
+            && hasViewHere;
     }
 
     /// <summary>Views for life are not opened twice in one branch.</summary>
@@ -219,7 +232,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             else
                 reach.Add(access.Table.SpaceId, one);
         }
-        return reach.Values.SelectMany(one => one.Owners).Distinct().Where(owner => owner != coordinator.Home);
+        return reach.Values.SelectMany(one => one.Owners).Distinct().Where(owner => owner != coordinator.Here);
     }
 
     private Reach ReachOf(ShardAccess access)
@@ -254,7 +267,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             _ = place.RollbackAsync();
             places.Remove(owner);
         }
-        return places[owner] = await coordinator.Owner(owner).BeginAsync(isolation, cancel).ConfigureAwait(false);
+        return places[owner] = await coordinator.BeginAsync(owner, isolation, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The branch at an owner, in the running statement.</summary>

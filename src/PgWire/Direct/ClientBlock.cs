@@ -13,7 +13,8 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
 
     private static readonly DirectText NoText = new("", null);
 
-    private readonly List<(DirectOwner Owner, BlockPart Part)> parts = [];
+    /// <summary>An owner is null when another one has begun the part, and this instance knows no primary there.</summary>
+    private readonly List<(DirectOwner? Owner, BlockPart Part)> parts = [];
     private readonly List<BlockSavepoint> savepoints = [];
     private readonly long begunAt = direct.Places.Time.GetTimestamp();
     private long steppedAt = direct.Places.Time.GetTimestamp();
@@ -80,8 +81,15 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
         return true;
     }
 
-    /// <summary>The number of statements that an owner has answered.</summary>
-    public int StatementsAt(DirectOwner owner) => IndexOf(owner) is >= 0 and var at ? parts[at].Part.Statements : 0;
+    /// <summary>Adds what an owner must know of the parts: its own, and those that the statement may reach from there.</summary>
+    public DirectRequest For(DirectOwner owner, DirectRequest request)
+    {
+        int at = IndexOf(owner.Replicaset);
+        request = request with { Statements = at >= 0 ? parts[at].Part.Statements : 0 };
+        return parts.Count > (at >= 0 ? 1 : 0)
+            ? request with { Block = state with { Parts = [.. parts.Where((_, i) => i != at).Select(known => known.Part)] } }
+            : request;
+    }
 
     /// <summary>Notes an owner's reply to a statement.</summary>
     public void Note(DirectOwner owner, DirectRequest request, DirectReply reply)
@@ -91,14 +99,10 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
             return;
         }
 
-        (DirectOwner, BlockPart) part = (owner, new BlockPart(owner.Replicaset, request.Statements + 1, reply.HasWritten));
-        if (IndexOf(owner) is >= 0 and var at)
+        Note(owner, new BlockPart(owner.Replicaset, request.Statements + 1, reply.HasWritten));
+        foreach (BlockPart other in reply.OtherParts)
         {
-            parts[at] = part;
-        }
-        else
-        {
-            parts.Add(part);
+            Note(direct.Places.Find(other.Owner), other);
         }
 
         NoteStep(request.Text.Sql, reply.Changed);
@@ -115,9 +119,13 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
             return Leave(commits: true);
         }
 
-        (DirectOwner decider, BlockPart own) = parts[at];
+        if (parts[at] is not ({ } decider, var own))
+        {
+            return null;
+        }
+
         BlockPart[] others = parts.Count == 1 ? [] : [.. parts.Select(known => known.Part).Where(part => part.HasWritten && part != own)];
-        DirectRequest commit = EndOf(own, commits: true) with { Others = others };
+        DirectRequest commit = EndOf(own, commits: true) with { Block = state with { Parts = others } };
         if ((await direct.EndAsync(decider, commit, writes: true).ConfigureAwait(false)).Answer is not { } error)
         {
             return null;
@@ -132,19 +140,31 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     /// <summary>Ends a block whose end cannot fail: nobody waits for the owners. Gives an empty answer.</summary>
     public byte[] Leave(bool commits)
     {
-        foreach ((DirectOwner owner, BlockPart part) in parts)
+        foreach ((DirectOwner? owner, BlockPart part) in parts)
         {
             // the block is counted once
-            _ = direct.EndAsync(owner, EndOf(part, commits && part == parts[0].Part), writes: false).AsTask();
+            _ = owner is null ? null : direct.EndAsync(owner, EndOf(part, commits && part == parts[0].Part), writes: false).AsTask();
         }
 
         return [];
     }
 
-    private int IndexOf(DirectOwner owner)
+    private void Note(DirectOwner? owner, BlockPart part)
+    {
+        if (IndexOf(part.Owner) is >= 0 and var at)
+        {
+            parts[at] = (owner, part);
+        }
+        else
+        {
+            parts.Add((owner, part));
+        }
+    }
+
+    private int IndexOf(string replicaset)
     {
         int at = parts.Count - 1;
-        while (at >= 0 && parts[at].Part.Owner != owner.Replicaset)
+        while (at >= 0 && parts[at].Part.Owner != replicaset)
         {
             at--;
         }

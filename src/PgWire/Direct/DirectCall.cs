@@ -38,9 +38,9 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             (bound, statement) = (anew, anew.Statement);
         }
 
-        // The client's instance may have other definitions. An insert into another replicaset's bucket would fail only at its end.
+        // The client's instance may have other definitions. It may also have sent a statement to the wrong replicaset.
         if ((statement.MayWrite && !request.MayWrite)
-            || (statement.Tables is [var first, ..] && !(bound.Bucket is { } bucket && ticket.Admits(first, bucket))))
+            || (bound.Bucket is { } bucket && !ticket.Admits(statement.Tables[0], bucket)))
         {
             return default;
         }
@@ -70,6 +70,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             Drawn = [.. session.Drawn],
             Changed = block is null ? [] : session.Changed,
             HasWritten = block?.HasWritten == true,
+            OtherParts = block is null ? [] : ticket.OtherParts,
         };
     }
 
@@ -112,6 +113,6 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
         return new DirectOutput(writer, columns is null ? null : new RowEncoder(columns, bound.Formats, session.Types));
     }
 
-    /// <param name="Bucket">Null when the parameters name none, or it depends on a value that is not drawn yet.</param>
+    /// <param name="Bucket">Null when the parameters name none or several, or it depends on a value that is not drawn yet.</param>
     public readonly record struct Bound(DirectStatement Statement, Datum[] Parameters, short[] Formats, int? Bucket);
 }

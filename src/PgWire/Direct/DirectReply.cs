@@ -21,6 +21,9 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>The block has written or locked rows at this owner.</summary>
     public bool HasWritten { get; init; }
 
+    /// <inheritdoc cref="IDirectTicket.OtherParts"/>
+    public BlockPart[] OtherParts { get => field ?? []; init; }
+
     /// <summary>The <see cref="DirectText.Shape"/> that a description has told the client; 0 for other answers.</summary>
     public ulong Shape { get; init; }
 

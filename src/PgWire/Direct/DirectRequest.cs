@@ -20,14 +20,11 @@ public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemo
     /// <summary>False when the client's instance would have the statement repeated after a lost answer, so it must not write.</summary>
     public bool MayWrite { get; init; }
 
-    /// <summary>Null when the statement is a transaction by itself.</summary>
+    /// <summary>Null when the statement is a transaction by itself. With a commit it has only the parts that have written.</summary>
     public BlockState? Block { get; init; }
 
-    /// <summary>Those of the block that this owner has answered.</summary>
+    /// <summary>Those of the block that this owner has kept.</summary>
     public int Statements { get; init; }
-
-    /// <summary>With a commit: the block's parts that have written at other replicasets.</summary>
-    public IReadOnlyList<BlockPart> Others { get; init; } = [];
 
     /// <summary>Not null: the block is to be committed (true) or rolled back, and there is no statement. A success has an empty answer.</summary>
     public bool? Commits { get; init; }

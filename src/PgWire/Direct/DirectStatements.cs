@@ -138,17 +138,18 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             if (draws is not null)
             {
                 bound = await DrawKeyAsync(new DirectCall(session, request), bound, draws).ConfigureAwait(false);
-                if ((owner = OwnerOf(bound, block)) is null || (statement.Drawn is null && !statement.TryRoute()))
+                IReadOnlyList<ShardAccess> several = bound.Bucket is null ? session.AccessesOf(statement, bound.Parameters) : [];
+                owner = several.Count > 0 ? OwnerOf(several) : OwnerOf(bound, block);
+                if (owner is null || (statement.Drawn is null && !statement.TryRoute()))
                 {
                     return DirectReply.Left(owner is not null ? statement.ReasonToSkip
                         : statement.Tables.Length == 0 ? HomeReason.NoTable
-                        : bound.Bucket is null ? HomeReason.NoKey
+                        : bound.Bucket is null && several.Count == 0 ? HomeReason.NoKey
                         : HomeReason.HomeBucket);
                 }
 
                 request.NoteOwner(owner);
-                int before = block?.StatementsAt(owner) ?? 0;
-                request = request with { Drawn = statement.Drawn, MayWrite = statement.MayWrite, Statements = before };
+                request = (block?.For(owner, request) ?? request) with { Drawn = statement.Drawn, MayWrite = statement.MayWrite };
             }
 
             if (owner?.IsHere != false && ticket is not null)
@@ -201,6 +202,15 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         _ => places.Nearest is { IsHere: true } here ? here : block.LastOwner ?? places.Nearest,
     };
 
+    /// <summary>This instance coordinates if it has one of the buckets, and otherwise the first one's owner. Null for the home.</summary>
+    private DirectOwner? OwnerOf(IReadOnlyList<ShardAccess> accesses)
+    {
+        DirectOwner?[] owners = [.. accesses.Select(access => access.Table.Replicaset is { } placed
+            ? places.PrimaryOf(placed)
+            : places.OwnerOf(access.Table.Tier, access.Bucket))];
+        return owners.Contains(null) ? null : Array.Find(owners, owner => owner!.IsHere) ?? owners[0];
+    }
+
     private async ValueTask<DirectReply> EndHereAsync(DirectRequest request, CancellationToken lost)
     {
         if (places.OwnRows is not { } rows || places.Sessions?.Rent(request.Profile, block: null) is not { } session)
@@ -218,7 +228,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                 return default;
             }
 
-            return new DirectReply(await session.CommitAsync(block, request.Others).ConfigureAwait(false) ? [] : null);
+            return new DirectReply(await session.CommitAsync(block, request.Block.Parts).ConfigureAwait(false) ? [] : null);
         }
         catch
         {

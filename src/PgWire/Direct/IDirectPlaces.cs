@@ -37,6 +37,9 @@ public interface IDirectPlaces
     /// <summary>The primary of a replicaset with placed tables. Null for the home, and when it has no primary or no such tables.</summary>
     DirectOwner? PrimaryOf(string replicaset);
 
+    /// <summary>The primary of any replicaset but the home. Null when it has none.</summary>
+    DirectOwner? Find(string replicaset);
+
     /// <summary>The replica that should read a bucket of a table for this instance's clients. Null when the primary should.</summary>
     DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader);
 

@@ -137,6 +137,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     private OwnerPeers PeersOf(DataPath path) => new(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, FailoverTime)
     {
+        Home = () => member.Model.DataReplicaset,
         AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
         WaitCurrent = cancel => global.Follower().WaitCurrentAsync(cancel),
         FateOf = FateOf,

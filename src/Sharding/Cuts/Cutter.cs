@@ -74,7 +74,7 @@ internal sealed class Cutter(Coordinator coordinator, CutOrder order, Cancellati
         }
 
         using IMoment moment = await search.NextAsync(places.Keys, usesGate: !hasParts).ConfigureAwait(false);
-        var cut = new ClusterCut(coordinator, moment.Home.View.OpenImage(), places, cancel)
+        var cut = new ClusterCut(coordinator, moment.Home!.View.OpenImage(), places, cancel)
         {
             Time = moment.Home.Time,
             HasParts = hasParts,

@@ -17,7 +17,8 @@ internal sealed record HomeMoment(SharedView View, DateTimeOffset Time, IReadOnl
 /// <summary>One reader's attempt to open views of one instant at several places. It may be disposed of more than once.</summary>
 internal interface IMoment : IDisposable
 {
-    HomeMoment Home { get; }
+    /// <summary>Null for a reader at an owner.</summary>
+    HomeMoment? Home { get; }
 
     /// <summary>Names the view at the owners.</summary>
     long Cut { get; }

@@ -4,7 +4,7 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>One reader's attempts to get views of one instant. It remembers what the failed ones have taught. Used by one thread.</summary>
-internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, CancellationToken cancel)
+internal sealed class MomentSearch(ICoordinator coordinator, ViewUses uses, CancellationToken cancel)
 {
     public const int UsualFailures = 3;
 
@@ -41,7 +41,7 @@ internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, Cance
     /// <param name="usesGate">False when the reader needs a cut even during an upgrade.</param>
     public async ValueTask<IMoment> NextAsync(IReadOnlyCollection<string> owners, bool usesGate = true) =>
         (usesGate ? await coordinator.Gate.TryOpenMomentAsync(coordinator, uses, cancel).ConfigureAwait(false) : null)
-        ?? await coordinator.Cuts.RequestAsync(owners, deciders, uses, cancel).ConfigureAwait(false);
+        ?? await coordinator.CutAsync(owners, deciders, uses, cancel).ConfigureAwait(false);
 
     /// <summary>Opens the moment's views at the owners, and disposes of it. Returns false when the reader needs another moment.</summary>
     /// <param name="open">Gets a place and <see cref="IMoment.Cut"/>.</param>

@@ -51,15 +51,16 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     private Lock Turn => owner.Reign.Commits.Turn;
 
     /// <summary>In the turn.</summary>
-    public bool TryEnter(int known)
-    {
-#if PLANTED_BUGS
-        known = PlantedBugs.ForgetsUnansweredStatement ? Statements : known;
-#endif
-        return !isEntered && known == Statements && IsAlive && (isEntered = true);
-    }
+    public bool TryEnter(int known) => !isEntered && known == Statements && IsAlive && (isEntered = true);
 
-    bool IDirectBlock.TryKeep(IDirectTicket ticket) => TryKeep((DirectTicket)ticket);
+    public ValueTask<bool> TryKeepAsync(IDirectTicket ticket) =>
+        ((DirectTicket)ticket).Coordinated?.TryKeepAsync(this) ?? new(TryKeep((DirectTicket)ticket));
+
+    public Task TakeBackAsync(IDirectTicket ticket)
+    {
+        TakeBack();
+        return ((DirectTicket)ticket).Coordinated?.TakeBackAsync() ?? Task.CompletedTask;
+    }
 
     public bool TryKeep(DirectTicket ticket)
     {
@@ -84,6 +85,18 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public void TakeBack() => transaction.RollbackTo(marks[^1], keepsLocks: false);
 
+    /// <summary>Undoes the statements that were kept after the first ones. A part without statements is over.</summary>
+    public void TakeBackTo(int statements)
+    {
+        marks.RemoveRange(statements + 1, Statements - statements);
+        TakeBack();
+        checkedWrites = transaction.WriteCount;
+        if (Statements == 0)
+        {
+            GiveUp();
+        }
+    }
+
     public TransactionMark MarkAfter(int statements) => marks[statements];
 
     public async ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others)
@@ -92,7 +105,8 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
         try
         {
             long? number = others.Count > 0
-                ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, this, others)).ConfigureAwait(false))?.Number
+                ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, id, transaction, () => IsAlive, others))
+                    .ConfigureAwait(false))?.Number
                 : !transaction.HasWrites ? 0
                 : await owner.Reign.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit())
                     .ConfigureAwait(false);

@@ -18,12 +18,12 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     private readonly ITimer sweeping;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
     private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
-    private readonly ShardMaps parsed = new(home: "");
 
     public DirectRows(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
     {
         (Reign, this.peers, Lease) = (reign, peers, new HeldLease(reign, peers.FailoverTime));
         client = new LeaseClient(reign, Lease, peers, cluster, log);
+        Others = new PeerOwners(reign, peers, cluster, log);
         sequenceLine = new SequenceLine(peers, reign.Time);
         sweeping = reign.Time.CreateTimer(_ => EndLostBlocks(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
     }
@@ -31,6 +31,8 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     public OwnerReign Reign { get; }
 
     public HeldLease Lease { get; }
+
+    public PeerOwners Others { get; }
 
     /// <summary>This one, as maps name it.</summary>
     public string Replicaset => peers.Replicaset;
@@ -85,7 +87,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
 
         using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return (maps[spaceId] = (period, parsed.Find(look, spaceId))).Map;
+        return (maps[spaceId] = (period, Others.Maps.Find(look, spaceId))).Map;
     }
 
     public async ValueTask DisposeAsync()
@@ -93,6 +95,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         await sweeping.DisposeAsync().ConfigureAwait(false);
         await client.DisposeAsync().ConfigureAwait(false);
         await sequenceLine.DisposeAsync().ConfigureAwait(false);
+        await Others.DisposeAsync().ConfigureAwait(false);
         EndLostBlocks();
     }
 

@@ -26,10 +26,38 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public long? Version => period?.Version;
 
     /// <summary>What was prepared or announced meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-    public bool Holds => period is not null && rows.Lease.Lasts(period) && readCopies?.Exists(WasAnnounced) != true
+    public bool Holds => period is not null && !MayMissMove && rows.Lease.Lasts(period) && readCopies?.Exists(WasAnnounced) != true
         && (admitted is not { } first || (!atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true));
 
+    /// <summary>Null until the statement needs more than the rows that this ticket admits.</summary>
+    public CoordinatedStatement? Coordinated { get; private set; }
+
+    /// <summary>The statement may have locked rows in the copy of a global table.</summary>
+    public bool LocksCopies { get; private set; }
+
+    public HomeReason? Refusal => Coordinated?.Refusal;
+
+    public BlockPart[] OtherParts => Coordinated?.Kept ?? [];
+
     private OwnerReign Reign => rows.Reign;
+
+    /// <summary>
+    /// Another owner may have given rows away before the new map arrives here. Ask this before <see cref="HeldLease.Lasts"/>, because
+    /// the announcement ends together with the period.
+    /// </summary>
+    private bool MayMissMove =>
+#if PLANTED_BUGS
+        !PlantedBugs.MissesMoveElsewhere &&
+#endif
+        Coordinated is not null && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
+
+    public IShardedTransaction Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) =>
+        (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;
+
+    public bool IsHere(SpreadTable table, int bucket) => IsHere(table.SpaceId, bucket);
+
+    /// <summary>True when this replicaset has buckets of a table.</summary>
+    public bool HasBuckets(SpreadTable table) => MapOf(table.SpaceId, writes: true)?.Owners.Contains(rows.Replicaset) == true;
 
     public bool Has(SpreadTable table, bool writes)
     {
@@ -41,6 +69,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public bool HasCopy(uint spaceId, bool locksKeys)
     {
+        LocksCopies |= locksKeys;
         if (!locksKeys && readCopies?.Contains(spaceId) != true)
         {
             (readCopies ??= []).Add(spaceId);
@@ -70,15 +99,23 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         return null;
     }
 
-    /// <summary>True when the writes from a savepoint on are in this owner's buckets. A row in the wrong place would be lost.</summary>
+    /// <summary>
+    /// True when the writes from a savepoint on are in this owner's buckets. A row in the wrong place would be lost. A coordinated
+    /// statement has opened its views by the rules for prepared parts, so it need not avoid their buckets.
+    /// </summary>
     public bool AdmitsWrites(Transaction transaction, int first) =>
 #if PLANTED_BUGS
         PlantedBugs.WritesOtherBucket ||
 #endif
         transaction.WriteCount == first
-        || Reign.Buckets.BucketsOf(transaction, first).All(write => Admits(write.SpaceId, write.Bucket, writes: true));
+        || Reign.Buckets.BucketsOf(transaction, first).All(write => Coordinated is null
+            ? Admits(write.SpaceId, write.Bucket, writes: true)
+            : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket));
 
-    public ValueTask<long?> CommitAsync(Transaction transaction) =>
+    public ValueTask<long?> CommitAsync(Transaction transaction) => Coordinated?.CommitAsync(transaction) ?? CommitHereAsync(transaction);
+
+    /// <summary>Commits a statement that has no part at another owner.</summary>
+    public ValueTask<long?> CommitHereAsync(Transaction transaction) =>
         !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
         : !AdmitsWrites(transaction, 0) ? default
         : Reign.Commits.ApplyAsync(
@@ -103,6 +140,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
         return true;
     }
+
+    private bool IsHere(uint spaceId, int bucket) => MapOf(spaceId, writes: true)?.IsAt(rows.Replicaset, bucket) == true;
 
     private ShardMap? MapOf(uint spaceId, bool writes) =>
         period is not null && view.Allows(spaceId, writes) ? rows.MapOf(spaceId, period) : null;

@@ -3,10 +3,10 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>The owner's side of a branch with a ticket: its waits, and the points back to which it can free its locks.</summary>
-/// <param name="adopted">The savepoints that the transaction has already.</param>
-internal sealed class BranchLocks(Transaction transaction, IEnumerable<TransactionMark> adopted, TimeProvider time)
+/// <param name="earlier">Savepoint 0, and those that the transaction has already.</param>
+internal sealed class BranchLocks(Transaction transaction, IEnumerable<TransactionMark> earlier, TimeProvider time)
 {
-    private readonly List<TransactionMark> savepoints = [new(), .. adopted];
+    private readonly List<TransactionMark> savepoints = [.. earlier];
 
     /// <summary>The position before each row of the last batch.</summary>
     private readonly List<(int Writes, int Locks)> batch = [];

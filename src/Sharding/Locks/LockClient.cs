@@ -8,7 +8,7 @@ namespace Picodata.Sharding;
 /// One transaction's tickets and waits for row locks at owners (docs/internals/row-locks.md). Its own thread uses it; others only read
 /// <see cref="Wait"/> and call <see cref="DrainAsync"/>.
 /// </summary>
-internal sealed class LockClient(Coordinator coordinator, Transaction home)
+internal sealed class LockClient(ICoordinator coordinator, Transaction home)
 {
     private readonly SemaphoreSlim operating = new(1);
     private readonly List<Place> withTickets = [];

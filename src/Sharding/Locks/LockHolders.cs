@@ -19,6 +19,9 @@ internal sealed class LockHolders
 
     public DeadlockSearch Deadlocks { get; }
 
+    /// <summary>An owner's tickets are negative, so that the home never takes one for its own.</summary>
+    public bool IsOfOwner { get; init; }
+
     public bool IsEmpty => clients.IsEmpty && tickets.IsEmpty;
 
     public void Add(Transaction home, LockClient client) => clients[home] = client;
@@ -27,7 +30,7 @@ internal sealed class LockHolders
 
     public long IssueTicket(Transaction home)
     {
-        long ticket = Interlocked.Increment(ref lastTicket);
+        long ticket = Interlocked.Add(ref lastTicket, IsOfOwner ? -1 : 1);
         tickets[ticket] = home;
         return ticket;
     }

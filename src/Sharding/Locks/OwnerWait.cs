@@ -7,8 +7,9 @@ namespace Picodata.Sharding;
 ///
 /// A wait is brief while no open transaction is in the way: the holder has ended and the owner has yet to hear of it, or the holder is
 /// a direct statement. The statement does not notice a brief wait. Any other wait is lasting, and the session takes it over.
+/// An owner knows few holders, so its waits are lasting from the first report on.
 /// </summary>
-internal sealed class OwnerWait(Coordinator coordinator, Transaction home, LockConflict first)
+internal sealed class OwnerWait(ICoordinator coordinator, Transaction home, LockConflict first)
 {
     private static readonly TimeSpan BriefReports = TimeSpan.FromMilliseconds(10), LastingReports = TimeSpan.FromMilliseconds(250);
 
@@ -94,7 +95,7 @@ internal sealed class OwnerWait(Coordinator coordinator, Transaction home, LockC
             {
                 coordinator.Locks.Deadlocks.BreakCycleOf(home);
             }
-            else if (MeetsOpenTransaction || coordinator.Time.GetElapsedTime(began) > LongestBrief)
+            else if (MeetsOpenTransaction || coordinator.Locks.IsOfOwner || coordinator.Time.GetElapsedTime(began) > LongestBrief)
             {
                 lasting.SetResult();
             }

@@ -78,7 +78,7 @@ internal sealed class UpgradeGate(Func<bool> allKnowCuts, TimeProvider time)
         TryBeginReading() ? OpenAloneAsync(owner, open, cancel) : null;
 
     /// <summary>Holds the commits back, and opens the home's view. Returns null after the upgrade.</summary>
-    public async ValueTask<IMoment?> TryOpenMomentAsync(Coordinator coordinator, ViewUses uses, CancellationToken cancel)
+    public async ValueTask<IMoment?> TryOpenMomentAsync(ICoordinator coordinator, ViewUses uses, CancellationToken cancel)
     {
         if (!TryBeginReading())
         {
@@ -95,7 +95,7 @@ internal sealed class UpgradeGate(Func<bool> allKnowCuts, TimeProvider time)
             throw;
         }
 
-        return new GatedMoment(this, HomeMoment.Open(coordinator, uses));
+        return new GatedMoment(this, HomeMoment.Open(coordinator.RequireHome(), uses));
     }
 
     private bool TryBeginReading()

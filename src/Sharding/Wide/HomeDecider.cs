@@ -22,7 +22,7 @@ internal sealed class HomeDecider : IAsyncDisposable
             AreAllUpgraded = () => coordinator.Gate.IsUpgraded,
         };
         Decider = new Decider(Decisions, wire, Work, TellAsync);
-        Desk = new PartDesk(Work, Decider, null);
+        Desk = new PartDesk(Work, Decider, owner: null, new CutDesk(coordinator, Work));
     }
 
     public ReignWork Work { get; } = new();

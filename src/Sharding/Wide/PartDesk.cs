@@ -5,13 +5,25 @@ namespace Picodata.Sharding;
 
 /// <summary>Answers the calls of <see cref="PartWire"/> at one primary. Thread-safe.</summary>
 /// <param name="owner">Null at the home, which has no parts.</param>
-internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owner)
+/// <param name="cuts">Null at an owner.</param>
+internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owner, CutDesk? cuts)
 {
     private OwnerReign Reign => owner ?? throw new PeerException(PeerFailure.Refused, "the home replicaset has no prepared parts");
 
-    /// <summary>Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments) =>
-        work.AnswerAsync(() => TakeAsync(new MsgPackReader(arguments.Span)));
+    private CutDesk Cuts => cuts ?? throw new PeerException(PeerFailure.Refused, "only the home replicaset opens cuts");
+
+    /// <summary>Throws <see cref="PeerException"/> when this reign cannot tell, or is over.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments)
+    {
+        try
+        {
+            return await work.RunAsync(() => TakeAsync(new MsgPackReader(arguments.Span))).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbException or OperationCanceledException)
+        {
+            throw new PeerException(PeerFailure.Refused, failure is DbException ? failure.Message : "the instance is no longer primary");
+        }
+    }
 
     private static async Task<ReadOnlyMemory<byte>> AnswerOf(Task<bool> call) => PartWire.Answer(await call.ConfigureAwait(false));
 
@@ -31,6 +43,8 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
             PartCall.Ask => AnswerOf(decider.AnswerAsync(PartWire.ReadQuestion(ref arguments))),
             PartCall.Doubts => TellDoubtsAsync(arguments.ReadString()),
             PartCall.Settle => AnswerOf(Reign.Parts.SettleAsync(new Guid(arguments.ReadBinary()), arguments.ReadBoolean())),
+            PartCall.LendCut => Cuts.LendAsync(arguments.ReadTexts(), arguments.ReadTexts()),
+            PartCall.ReturnCut => AnswerOf(Task.FromResult(Cuts.Return(arguments.ReadInt64()))),
             _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not supported by this instance"),
         };
     }

@@ -5,7 +5,7 @@ namespace Picodata.Sharding;
 
 /// <summary>
 /// The note of a wide block's prepared record. It is MessagePack values: the decider, the space and the bucket of each write,
-/// and since version 0.3.0 an array of the places.
+/// and since version 0.3.0 an array of the places and the part's row locks as a binary.
 /// </summary>
 /// <param name="Buckets">Null when the part may write anywhere.</param>
 /// <param name="Places">All replicasets that have a part, except the decider. Empty while a member runs an older version.</param>
@@ -14,9 +14,10 @@ internal sealed record PartNote(string Decider, HashSet<(uint SpaceId, int Bucke
     /// <summary>Stands for the home as a decider. Its parts' records have no note.</summary>
     public const string Home = "";
 
-    /// <summary>
-    /// Another part may have to know what became of this one. Then it has a record even without writes, and leaves a trace.
-    /// </summary>
+    /// <summary>As <see cref="Transaction.TakeLocks"/> reads them. The writes alone would not tell a new primary of all.</summary>
+    public byte[] RowLocks { get; init; } = [];
+
+    /// <summary>Another part may have to know what became of this one. Then it leaves a trace.</summary>
     public bool HasSiblings => Places.Count > 1;
 
     public static PartNote Of(Database database, Guid id) =>
@@ -31,7 +32,10 @@ internal sealed record PartNote(string Decider, HashSet<(uint SpaceId, int Bucke
             buckets.Add((reader.ReadUInt32(), (int)reader.ReadInt64()));
         }
 
-        return new PartNote(decider, buckets.Count == 0 ? null : buckets, reader.AtEnd ? [] : reader.ReadTexts());
+        return new PartNote(decider, buckets.Count == 0 ? null : buckets, reader.AtEnd ? [] : reader.ReadTexts())
+        {
+            RowLocks = reader.AtEnd ? [] : reader.ReadBinary().ToArray(),
+        };
     }
 
     public byte[] ToBytes()
@@ -49,6 +53,7 @@ internal sealed record PartNote(string Decider, HashSet<(uint SpaceId, int Bucke
         if (Places.Count > 0)
         {
             note.WriteTexts(Places);
+            note.WriteBinary(RowLocks);
         }
 
         return note.ToArray();

@@ -93,7 +93,7 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
                 return obstacles;
             }
 
-            reader.OpenView();
+            reader.RenewView();
             return null;
         }
     }

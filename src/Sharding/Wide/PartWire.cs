@@ -34,6 +34,15 @@ internal enum PartCall
     /// From the home, since 0.3.0: the UUID of a block whose decider is lost, and true to commit it. Answered as COMMIT is.
     /// </summary>
     Settle = 6,
+
+    /// <summary>
+    /// To the home, since 0.3.0: the replicasets of a cut, and deciders that it should include. The answer is an array: the number of
+    /// the loan, that of the cut, and the deciders that the cut lacks.
+    /// </summary>
+    LendCut = 7,
+
+    /// <summary>To the home, since 0.3.0: the number of a loan. Its views may close.</summary>
+    ReturnCut = 8,
 }
 
 /// <summary>Calls <see cref="PartWire.Procedure"/> at the primary of a replicaset. Throws <see cref="PeerException"/>.</summary>
@@ -111,6 +120,21 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
         return await CallAsync(decider, arguments).ConfigureAwait(false) is { } answer ? Outcomes(new MsgPackReader(answer.Span)) : null;
     }
 
+    /// <summary>Returns null when there is no answer in time.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>?> CallAsync(string owner, MsgPackWriter arguments)
+    {
+        // a silent primary may have a successor by then
+        using TimeLimit limit = time.Limit(failover / 2, life);
+        try
+        {
+            return await caller(owner, arguments.WrittenMemory, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (lost is PeerException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Reads the arguments of ASK.</summary>
     public static List<(Guid Id, bool Refuses)> ReadQuestion(ref MsgPackReader arguments)
     {
@@ -175,18 +199,4 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
 
     private async Task<bool> TellAsync(string owner, MsgPackWriter arguments) =>
         await CallAsync(owner, arguments).ConfigureAwait(false) is { } answer && new MsgPackReader(answer.Span).ReadBoolean();
-
-    private async ValueTask<ReadOnlyMemory<byte>?> CallAsync(string owner, MsgPackWriter arguments)
-    {
-        // a silent primary may have a successor by then
-        using TimeLimit limit = time.Limit(failover / 2, life);
-        try
-        {
-            return await caller(owner, arguments.WrittenMemory, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
-        }
-        catch (Exception lost) when (lost is PeerException or OperationCanceledException)
-        {
-            return null;
-        }
-    }
 }

@@ -114,6 +114,8 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         /// <summary>The one that was prepared behind it.</summary>
         public Entry? Next { get => next; set => next = value; }
 
+        public bool WritesAnywhere => buckets is null;
+
         public bool Touches(ReadScope scope) =>
             scope == default || buckets is null
             || buckets.Contains((scope.SpaceId, scope.Bucket)) || buckets.Contains((scope.SpaceId, AnyBucket))
@@ -127,6 +129,12 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     /// <param name="Last">The last one that was prepared until then, ended or not.</param>
     public sealed record Look(Entry Last, ImmutableDictionary<Guid, Entry> Open)
     {
+        /// <summary>It has none, and is never outdated.</summary>
+        public static Look None { get; } = new(new Entry([]), ImmutableDictionary<Guid, Entry>.Empty);
+
+        /// <summary>One is the home's, from an earlier reign here. It has lost the locks of the rows that it did not write.</summary>
+        public bool HasLostLocks => Open.Values.Any(entry => entry.WritesAnywhere);
+
         /// <summary>Completes when those that write there have ended; null when there is none.</summary>
         public Task? EndOfThoseIn(ReadScope scope)
         {

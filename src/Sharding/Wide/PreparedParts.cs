@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
@@ -26,7 +27,15 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
             foreach (Guid id in Database.PreparedTransactions().Where(id => id == (rolledBack ?? id)))
             {
                 PartNote note = PartNote.Of(Database, id);
-                Add(new PreparedPart(id, note, reign.Buckets.Add(id, note.Buckets), Database.LockPrepared(id), null)
+                Transaction holder = Database.LockPrepared(id);
+#if PLANTED_BUGS
+                if (!PlantedBugs.ForgetsLocksOfPart)
+#endif
+                {
+                    holder.TakeLocks(note.RowLocks, _ => true, claimsRows: false);
+                }
+
+                Add(new PreparedPart(id, note, reign.Buckets.Add(id, note.Buckets), holder, null)
                 {
                     HasRecord = true,
                     IsLarge = true,
@@ -100,7 +109,6 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
         number = PlantedBugs.PromisesUnsynced && number is not null ? 0 : number;
 #endif
 
-        // A part that has only locked rows has no record, and waits for the lease alone.
         await (number is { } promised ? Database.WaitDurableAsync(promised, work.Life) : default).ConfigureAwait(false);
         return number is not null;
     }
@@ -215,6 +223,18 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
         }
     }
 
+    private static byte[] RowLocksOf(Transaction part)
+    {
+        var all = new MsgPackWriter(64);
+        using IndexCursor locks = part.OpenRowLocks();
+        while (locks.MoveNext())
+        {
+            all.WriteRaw(locks.Current);
+        }
+
+        return all.ToArray();
+    }
+
     /// <summary>Under the lock: what the home has heard of the parts of an expelled decider stays true.</summary>
     private bool IsMember(string decider) => decider == PartNote.Home || reign.Wire.FateOf(decider) == ReplicasetFate.Member;
 
@@ -227,8 +247,8 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
     /// <summary>Under the lock.</summary>
     private long Promise(DirectBlock block, string decider, IReadOnlyList<string> places)
     {
-        var note = new PartNote(decider, reign.Buckets.Of(block.Transaction, []), places);
-        long number = block.Transaction.Promise(block.Id, note.ToBytes(), always: note.HasSiblings);
+        var note = new PartNote(decider, reign.Buckets.Of(block.Transaction, []), places) { RowLocks = RowLocksOf(block.Transaction) };
+        long number = block.Transaction.Promise(block.Id, note.ToBytes(), always: true);
         Add(new PreparedPart(block.Id, note, reign.Buckets.Add(block.Id, note.Buckets), block.Transaction, block)
         {
             HasRecord = number != 0,

@@ -41,19 +41,6 @@ public sealed class ReignWork
         return true;
     });
 
-    /// <summary>Answers a peer's call. Throws <see cref="PeerException"/> when the work fails or the reign is over.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Func<Task<ReadOnlyMemory<byte>>> work)
-    {
-        try
-        {
-            return await RunAsync(work).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is DbException or OperationCanceledException)
-        {
-            throw new PeerException(PeerFailure.Refused, failure is DbException ? failure.Message : "the instance is no longer primary");
-        }
-    }
-
     /// <summary>Begins work that nobody waits for, on a thread of its own.</summary>
     public Task Begin(Func<Task> work) => RunAsync(async () =>
     {

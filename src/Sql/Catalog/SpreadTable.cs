@@ -40,6 +40,18 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// </summary>
     public SpaceDef? Definition { get; init; }
 
+    /// <param name="key">A MessagePack array of the <see cref="KeyFields"/>.</param>
+    public int BucketOf(ReadOnlySpan<byte> key) => BucketHash.Of(key, [.. Enumerable.Range(0, KeyFields.Count)], BucketCount);
+
+    /// <summary>The places of the distribution key's values in a key of an index. Null when the index lacks one of them.</summary>
+    /// <param name="indexFields">The field of each part of the index.</param>
+    public int[]? KeyInIndex(IEnumerable<int> indexFields)
+    {
+        List<int> fields = [.. indexFields];
+        int[] places = [.. KeyFields.Select(field => fields.IndexOf(field))];
+        return places.Contains(-1) ? null : places;
+    }
+
     /// <summary>True when both tables are placed at one replicaset, or both are spread over one tier.</summary>
     internal bool HasPlacesOf(SpreadTable other) => Replicaset == other.Replicaset && (Replicaset is not null || Tier == other.Tier);
 

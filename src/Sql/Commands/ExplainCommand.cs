@@ -84,7 +84,7 @@ internal sealed class ExplainCommand(
             fragment.Brought, fragment.Exchanged),
         scans => SpreadAccesses.Of(scans, parameters) is { } accesses
             ? (shards.PlacesOf(transaction.Ensure(), accesses).Count,
-                shards.PlacesOf(transaction.Ensure(), [.. accesses.Select(access => access with { Key = default })]).Count)
+                shards.PlacesOf(transaction.Ensure(), accesses.ConvertAll(access => access with { Bucket = SpreadTable.AllBuckets })).Count)
             : null);
 
     /// <summary>What the statement read at each replicaset, when there was more than one to ask.</summary>

@@ -10,12 +10,12 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
         HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
         HomeReason.OtherRows => $"table \"{Relation.Name}\" has another tier or placement than its other tables",
         _ when !HasKeys(Relation) => $"table \"{Relation.Name}\" is partitioned, or its distribution key rounds or pads values",
-        _ => $"it reads table \"{Relation.Name}\" without a single value of the distribution key ({Key})",
+        _ => $"it reads table \"{Relation.Name}\" without values of the distribution key ({Key})",
     };
 
     /// <summary>Null when no change of the statement helps.</summary>
     public string? Remedy =>
-        Reason == HomeReason.NoKey && HasKeys(Relation) ? $"compare ({Key}) with a parameter or a constant, also through a join" : null;
+        Reason == HomeReason.NoKey && HasKeys(Relation) ? $"compare ({Key}) with parameters or constants, also through a join" : null;
 
     private string Key =>
         Relation is TableDef table ? string.Join(", ", table.Distribution.Columns.Select(ordinal => table.Columns[ordinal].Name)) : "";

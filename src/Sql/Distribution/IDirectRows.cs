@@ -28,11 +28,11 @@ public interface IDirectBlock : IDisposable
     /// <summary>The statements that were kept have written or locked rows.</summary>
     bool HasWritten { get; }
 
-    /// <summary>Call this after a statement. False when its ticket has not held: it must be taken back, and not shown.</summary>
-    bool TryKeep(IDirectTicket ticket);
+    /// <summary>Call this after a statement. False when a ticket has not held at some owner: take it back, and show nothing.</summary>
+    ValueTask<bool> TryKeepAsync(IDirectTicket ticket);
 
-    /// <summary>Undoes that statement's writes, and frees its locks.</summary>
-    void TakeBack();
+    /// <summary>Undoes that statement's writes at all owners, and frees its locks.</summary>
+    Task TakeBackAsync(IDirectTicket ticket);
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
     /// <param name="others">Its parts that have written at other replicasets. They are committed with this one, or stay as they were.</param>
@@ -52,6 +52,23 @@ public interface IDirectTicket
 
     /// <summary>How long a read waits for the acknowledgement of the commits that it has seen. Null for no limit.</summary>
     TimeSpan? Patience => null;
+
+    /// <summary>Why the result of <see cref="Coordinate"/> has left the statement to the home; null when it has not.</summary>
+    HomeReason? Refusal => null;
+
+    /// <summary>The parts at other owners that have kept the statement of a block.</summary>
+    BlockPart[] OtherParts => [];
+
+    /// <summary>
+    /// Makes this replicaset the statement's coordinator, once. The ticket or the block ends the result, unless it is rolled back.
+    /// Null at a replica.
+    /// </summary>
+    /// <param name="block">Names the parts at other owners. It is new for a statement that is a transaction by itself.</param>
+    /// <param name="known">The block's parts as its client knows them.</param>
+    IShardedTransaction? Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) => null;
+
+    /// <summary>True when the statement may lock rows of a bucket here.</summary>
+    bool IsHere(SpreadTable table, int bucket) => false;
 
     /// <summary>False without a lease, for a table that is not spread, and for one that the home has claimed.</summary>
     bool Has(SpreadTable table, bool writes);

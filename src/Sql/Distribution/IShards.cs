@@ -5,13 +5,8 @@ namespace Picodata.Sql;
 /// <summary>
 /// The way to rows of sharded tables that are on other replicasets, for the engine where sessions write. Thread-safe.
 /// </summary>
-public interface IShards
+public interface IShards : ISpreadAccess
 {
-    /// <summary>
-    /// True when some rows of the table may be elsewhere; also of one that is wholly at home again. Cheap: asked for each table of each statement, behind its table lock: false stays false while any lock on it is held.
-    /// </summary>
-    bool IsSpread(uint spaceId);
-
     /// <summary>True when any table is spread: then a REPEATABLE READ transaction, which has one moment for its whole life, begins here with its first statement, whatever that reads.</summary>
     bool HasSpread { get; }
 
@@ -45,17 +40,6 @@ public interface IShards
     void CheckPlace(string replicaset);
 
     /// <summary>
-    /// True when a statement of READ COMMITTED may read and write the rows of a bucket as those of a table that is not spread.
-    /// Call this with the table's lock, and with the view that the statement will read.
-    /// </summary>
-    /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
-    bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes);
-
-    /// <summary>True when the newest map has a bucket at the home. That stays so while the caller holds the table's Write lock.</summary>
-    /// <param name="bucket">It may be <see cref="SpreadTable.AllBuckets"/>.</param>
-    bool IsAtHomeNow(Transaction home, SpreadTable table, int bucket);
-
-    /// <summary>
     /// Call this before a commit of definitions, rights or parameters. No statement begins at another replicaset until the result is
     /// disposed of and the commit has arrived there. A silent replicaset is waited for until its lease has run out.
     /// </summary>
@@ -69,18 +53,13 @@ public interface IShards
 
     /// <summary>The transactions that one waits for at another replicaset, each by its part at the home.</summary>
     IReadOnlyList<Transaction> BlockersOf(Transaction home) => [];
-
-    /// <summary>Begins the part of a transaction that concerns other replicasets; nothing is sent yet.</summary>
-    /// <param name="home">The transaction at home. Its statements are begun and ended by the session; it is committed and rolled back through the result.</param>
-    /// <param name="isolation">As that of <paramref name="home"/>.</param>
-    IShardedTransaction Begin(Transaction home, IsolationLevel isolation);
 }
 
 /// <summary>What a statement is going to do with a spread table.</summary>
 /// <param name="Table">The table.</param>
-/// <param name="Key">When the statement reads only rows of one distribution key: that key, a MessagePack array of the <see cref="SpreadTable.KeyFields"/>; else empty.</param>
+/// <param name="Bucket">The only one that it reads, or <see cref="SpreadTable.AllBuckets"/>.</param>
 /// <param name="NeedsView">False when it only writes rows that it finds by key, or new ones: it takes the newest versions, and places are opened when a write first gets there.</param>
-public readonly record struct ShardAccess(SpreadTable Table, ReadOnlyMemory<byte> Key, bool NeedsView);
+public readonly record struct ShardAccess(SpreadTable Table, int Bucket, bool NeedsView);
 
 /// <summary>What a statement has read at one replicaset.</summary>
 /// <param name="Rows">Tuples, or rows of fragments.</param>

@@ -5,8 +5,8 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The rows that a plan needs, when a replicaset other than the home can have them all (docs/internals/direct.md). The plan reads spread
-/// tables that are placed, or by known values of their distribution keys. It does not write global tables. Immutable.
+/// The keys of a plan that can run at an owner (docs/internals/direct.md). It reads spread tables that are placed, or by known values of
+/// their distribution keys. It does not write global tables. Immutable.
 /// </summary>
 internal sealed class KeyedPlan
 {
@@ -18,6 +18,9 @@ internal sealed class KeyedPlan
     }
 
     public required KeyedUse[] Uses { get; init; }
+
+    /// <inheritdoc cref="KeyedUses.Listed"/>
+    public required TableScanNode[] Listed { get; init; }
 
     /// <summary>The spread tables. All are in one tier, or placed at one replicaset.</summary>
     public required SpreadTable[] Tables { get; init; }
@@ -39,7 +42,7 @@ internal sealed class KeyedPlan
     /// <summary>The sequence of its only call of nextval, when nothing that can fail or wait comes before that call. Else 0.</summary>
     public required uint LeadingDraw { get; init; }
 
-    /// <summary>True when it has a key, and writes no row that has another one. Triggers and foreign keys do not count.</summary>
+    /// <summary>True when <see cref="Uses"/> is not empty, and has the keys of all rows but those of triggers and foreign keys.</summary>
     public required bool KeepsKeys { get; init; }
 
     /// <summary>Why its owner would probably leave it to the home, perhaps after drawing from a sequence. Null when it would not.</summary>
@@ -63,7 +66,8 @@ internal sealed class KeyedPlan
         bool isKeyed = found.Add(root);
         found.Uses.AddRange(tables.Where(table => table.Replicaset is not null).Select(table => new KeyedUse(table, [], IsNewRow: false)));
         Relation? unkeyed = found.Unkeyed ?? Array.Find(accesses, access =>
-            access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
+            access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)
+            && !found.Listed.Exists(scan => scan.Table.Oid == access.Relation.Oid))?.Relation;
         if (!isKeyed || unkeyed is not null)
         {
             obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
@@ -74,6 +78,7 @@ internal sealed class KeyedPlan
         return new KeyedPlan
         {
             Uses = [.. found.Uses],
+            Listed = [.. found.Listed],
             Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
             WrittenTables = [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread!).Distinct()],
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
@@ -81,10 +86,11 @@ internal sealed class KeyedPlan
             SequenceOid = SequenceOf(drawn),
             Draws = found.Draws > 0,
             LeadingDraw = found.Draws == 1 && drawn is null ? LeadingDrawOf(root) : 0,
-            KeepsKeys = found.Uses.Count > 0 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
+            KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0 }
+                && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
             LikelyRefusal = root is not InsertNode insert ? null
                 : found.Draws > 0 && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
-                : !insert.Table.ForeignKeys.All(key => IsNear(insert.Table, key, catalog)) ? HomeReason.OtherRows
+                : !insert.Table.ForeignKeys.All(key => IsAtOwners(catalog.FindTableBySpace(key.ParentSpace))) ? HomeReason.HomeTable
                 : null,
         };
     }
@@ -99,13 +105,39 @@ internal sealed class KeyedPlan
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
     public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
-        int? bucket = Uses.Length == 0 ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
+        int? bucket = Uses.Length == 0 || Listed.Length > 0 ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
         for (int i = 1; i < Uses.Length && bucket is not null; i++)
         {
             bucket = BucketOf(Uses[i], parameters, evaluation, drawn) == bucket ? bucket : null;
         }
 
         return bucket;
+    }
+
+    /// <summary>The buckets of a run, in the order of the plan. Null when it may read others too. New rows may go to others.</summary>
+    /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
+    public List<ShardAccess>? AccessesOf(Datum[] parameters, EvaluationContext evaluation, long? drawn)
+    {
+        List<ShardAccess>? listed = SpreadAccesses.Of(Listed, parameters);
+        if (listed?.Exists(access => access.Bucket == SpreadTable.AllBuckets) != false)
+        {
+            return null;
+        }
+
+        var accesses = new List<ShardAccess>();
+        foreach (KeyedUse use in Uses)
+        {
+            if (BucketOf(use, parameters, evaluation, drawn) is { } bucket)
+            {
+                accesses.Add(new ShardAccess(use.Table.Spread!, bucket, use.NeedsView));
+            }
+            else if (!use.IsNewRow)
+            {
+                return null;
+            }
+        }
+
+        return [.. accesses, .. listed];
     }
 
     /// <summary>Null when a value of the key is NULL or invalid, or may not be stored as it is given.</summary>
@@ -172,18 +204,13 @@ internal sealed class KeyedPlan
 
         return write switch
         {
-            InsertNode insert =>
-                insert.Source is OneRowNode && found.Uses.Exists(use => use.IsNewRow) && Keeps(insert.Conflict.Assignments),
+            InsertNode { Source: OneRowNode or ValuesNode } insert => Keeps(insert.Conflict.Assignments)
+                && found.Uses.Count(use => use.IsNewRow) == ((insert.Source as ValuesNode)?.Rows.Count ?? 1),
             PointUpdateNode update => Keeps(update.Assignments),
             UpdateNode update => Keeps(update.Assignments),
             _ => write is DeleteNode or PointDeleteNode,
         };
     }
 
-    /// <summary>True when the parent is global, is placed with the child, or has the child's distribution key by this key.</summary>
-    private static bool IsNear(TableDef child, ForeignKey key, CatalogSnapshot catalog) =>
-        catalog.FindTableBySpace(key.ParentSpace) is { } parent
-        && (IsCopied(parent) || (parent.Spread?.HasPlacesOf(child.Spread!) == true && parent.RoutingKey
-            .Select(ordinal => key.ParentColumns.ToList().IndexOf(ordinal) is >= 0 and var place ? key.Columns[place] : -1)
-            .SequenceEqual(child.RoutingKey)));
+    private static bool IsAtOwners(TableDef? table) => IsCopied(table) || table?.Spread is not null;
 }

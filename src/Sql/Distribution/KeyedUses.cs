@@ -7,7 +7,11 @@ namespace Picodata.Sql;
 /// <summary>One place where a plan reads or writes a spread table.</summary>
 /// <param name="Key">One value for each column of <see cref="TableDef.RoutingKey"/>.</param>
 /// <param name="IsNewRow">The key of an inserted row. It is only a guess, because a trigger may change it.</param>
-internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key, bool IsNewRow);
+internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key, bool IsNewRow)
+{
+    /// <inheritdoc cref="ShardAccess.NeedsView"/>
+    public bool NeedsView { get; init; } = !IsNewRow;
+}
 
 /// <summary>Finds the distribution keys by which a plan uses its spread tables, through joins and subqueries.</summary>
 /// <param name="drawn">The call of nextval whose value is known before the run; null for none.</param>
@@ -17,6 +21,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     private readonly Dictionary<int, BoundExpression?> cells = [];
 
     public List<KeyedUse> Uses { get; } = [];
+
+    /// <summary>The scans that have a list of keys instead of one.</summary>
+    public List<TableScanNode> Listed { get; } = [];
 
     public List<WriteNode> Writes { get; } = [];
 
@@ -99,8 +106,19 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
             _ => null,
         };
-        Unkeyed = table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), isNewRow: false) ? Unkeyed : table;
-        return Unkeyed is null;
+        if (table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), node))
+        {
+            return Unkeyed is null;
+        }
+
+        if (node is TableScanNode listed && SpreadAccesses.IsByKey(listed))
+        {
+            Listed.Add(listed);
+            return Unkeyed is null;
+        }
+
+        Unkeyed = table;
+        return false;
     }
 
     private void AddNewRows(InsertNode insert)
@@ -108,7 +126,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         IReadOnlyList<IReadOnlyList<BoundExpression>?>? rows = (insert.Source as ValuesNode)?.Rows;
         foreach (IReadOnlyList<BoundExpression>? row in rows ?? [null])
         {
-            TryAdd(insert.Table, ordinal => ValueIn(row, insert.Values[ordinal]), isNewRow: true);
+            TryAdd(insert.Table, ordinal => ValueIn(row, insert.Values[ordinal]), insert);
         }
 
         BoundExpression? ValueIn(IReadOnlyList<BoundExpression>? row, BoundExpression value) => ReferenceEquals(value, drawn) ? drawn
@@ -116,7 +134,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             : Known(value, insert.Source);
     }
 
-    private bool TryAdd(TableDef table, Func<int, BoundExpression?> valueOf, bool isNewRow)
+    private bool TryAdd(TableDef table, Func<int, BoundExpression?> valueOf, PlanNode node)
     {
         BoundExpression[] key = [.. table.RoutingKey.Select(valueOf).OfType<BoundExpression>()];
         if (key.Length < table.RoutingKey.Count)
@@ -124,7 +142,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             return false;
         }
 
-        Uses.Add(new KeyedUse(table, key, isNewRow));
+        Uses.Add(new KeyedUse(table, key, IsNewRow: node is InsertNode) { NeedsView = node is not WriteNode });
         return true;
     }
 

@@ -69,12 +69,6 @@ internal sealed class SpreadAccesses
         return new SpreadAccesses([.. uses], [.. bound.Accesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards);
     }
 
-    /// <summary>Of a statement without a plan, which asks for the newest versions of single rows.</summary>
-    public static SpreadAccesses ByKey(TableDef table, IShards shards) => new([new Use(table, false, null)], [], shards);
-
-    /// <summary>Of a statement without a plan, which reads all rows of a table.</summary>
-    public static SpreadAccesses Whole(TableDef table, IShards shards) => new([new Use(table, true, null)], [], shards);
-
     /// <summary>The tables that are spread now; null when there are none.</summary>
     public SpreadTable[]? Spread()
     {
@@ -132,7 +126,7 @@ internal sealed class SpreadAccesses
     private static List<ShardAccess> AccessesOf(Use use, SpreadTable table, Datum[] parameters)
     {
         List<Datum[]> keys = use.Key is null ? [] : Keys(use.Key, parameters);
-        return keys.Count is 0 or > MostKeys ? [new ShardAccess(table, default, use.NeedsView)] : keys.ConvertAll(key => new ShardAccess(table, Write(use.Table, key), use.NeedsView));
+        return keys.Count is 0 or > MostKeys ? [new ShardAccess(table, default, use.NeedsView)] : keys.ConvertAll(key => new ShardAccess(table, table.BucketOf(Write(use.Table, key).Span), use.NeedsView));
     }
 
     /// <summary>True when a scan is limited to rows of distribution keys that are known before it runs.</summary>

@@ -22,7 +22,7 @@ internal sealed class SessionParts
         Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
         Portals = new Portals(core.Transaction, core.Frame, core.Counts, core.Share);
         Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
-        Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits);
+        Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits, core.Direct);
         Plans = new SessionPlans(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread);
         var triggers = new TriggerQueue(core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);

@@ -196,7 +196,7 @@ internal sealed class SessionTransaction(
     }
 
     /// <summary>The parts at other places, begun when there are none.</summary>
-    public IShardedTransaction EnsureElsewhere(IShards shards)
+    public IShardedTransaction EnsureElsewhere(ISpreadAccess shards)
     {
         if (Elsewhere is null)
         {
@@ -427,7 +427,7 @@ internal sealed class SessionTransaction(
     /// <summary>Commits a direct statement. False when its ticket has not held: it is still to be rolled back.</summary>
     public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
     {
-        answers.NoteCommitting(Storage!.HasWrites);
+        answers.NoteCommitting(Storage!.HasWrites || Elsewhere?.HasWrites == true);
         if (await ticket.CommitAsync(Storage!).ConfigureAwait(false) is not { } lsn)
         {
             return false;

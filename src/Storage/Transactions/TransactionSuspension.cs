@@ -17,7 +17,7 @@ public sealed partial class Transaction
     /// <summary>True between <see cref="Suspend"/> and its <see cref="Resume"/>.</summary>
     public bool IsSuspended => suspended is not null;
 
-    private bool SharesView => suspended is { SharesView: true };
+    public bool SharesView => suspended is { SharesView: true };
 
     /// <summary>Sets the running statement aside. Others may begin and end until <see cref="Resume"/>.</summary>
     /// <param name="spaces">Those that it reads or writes: changing their definitions, or truncating them, is 55006 meanwhile. Null for all.</param>

@@ -132,13 +132,18 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted()
+    public async Task A_block_is_adopted_without_the_statement_that_its_client_has_not_heard_of()
     {
         await using SpreadBank bank = await StartAsync();
         using TestBlock block = await OpenAsync(bank);
         await block.TryRunAsync(Table, Keys[1], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[1], 0)), losesAnswer: true);
 
-        await NotAdoptedAsync(bank, block);
+        using Transaction home = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        await block.HandOverAsync(adopted);
+        await adopted.CommitAsync();
+
+        Assert.Equal([Keys[0]], TestTables.Read(bank.Places["east"].Database, Table.SpaceId).Keys);
     }
 
     [Fact]

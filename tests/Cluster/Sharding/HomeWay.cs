@@ -21,13 +21,14 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
     public OwnerPeers From(MemoryNetwork network, string owner, Func<CancellationToken, ValueTask> waitCurrent) =>
         new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, FailoverTime)
         {
+            Home = () => "home",
             AddressOf = name => name,
             WaitCurrent = waitCurrent,
             FateOf = Calls.FateOf,
             Term = ++term,
         };
 
-    /// <summary>Streams lead to the home. Calls lead there by its address, and to other owners by their names.</summary>
+    /// <summary>Calls and streams lead to the home by its address, and to other owners by their names.</summary>
     public sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
     {
         public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
@@ -35,8 +36,14 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
 
         public async ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
         {
-            Stream stream = await toHome.OpenAsync(address, service, opening, cancel);
-            return service == SequenceWire.Service ? new HeldWrites(stream, () => calls.BeforeDraw()) : stream;
+            (IPeerNetwork network, address) = calls.WayTo(from, address, toHome);
+            Stream stream = await network.OpenAsync(address, service, opening, cancel);
+            return service switch
+            {
+                SequenceWire.Service => new HeldWrites(stream, () => calls.BeforeDraw()),
+                BranchService.Service => new HeldWrites(stream, () => calls.BeforeBranchCall()),
+                _ => stream,
+            };
         }
     }
 }
@@ -49,6 +56,9 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
 
     /// <summary>Awaited before a request for values of sequences is sent.</summary>
     public Func<Task> BeforeDraw { get; set; } = SpreadBank.PauseAsync;
+
+    /// <summary>Awaited before an owner sends to a branch. An <see cref="IOException"/> breaks the stream.</summary>
+    public Func<Task> BeforeBranchCall { get; set; } = SpreadBank.PauseAsync;
 
     /// <summary>Stands for the catalog: the replicasets that are no members any more.</summary>
     public ConcurrentDictionary<string, ReplicasetFate> Fates { get; } = new();
@@ -63,13 +73,18 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
     {
         var call = new OwnerCall(from, to, KindOf(arguments), IsAnswer: false);
         await PassAsync(call);
-        (IPeerNetwork network, string address) = to.StartsWith("home", StringComparison.Ordinal) ? (toHome, to)
-            : places.GetValueOrDefault(to) is { } place ? (place.Network.From(from), place.Address)
-            : throw new PeerException(PeerFailure.Unreachable, $"{to} is gone");
+        (IPeerNetwork network, string address) = WayTo(from, to, toHome);
         ReadOnlyMemory<byte> answer = await network.CallAsync(address, BranchService.PartProcedure, arguments, cancel);
         await PassAsync(call with { IsAnswer = true });
-        return answer;
+
+        // The real network carries one value.
+        return answer[..Branch.LengthOfFirst(answer.Span)];
     }
+
+    public (IPeerNetwork Network, string Address) WayTo(string from, string to, IPeerNetwork toHome) =>
+        to.StartsWith("home", StringComparison.Ordinal) ? (toHome, to)
+        : places.GetValueOrDefault(to) is { } place ? (place.Network.From(from), place.Address)
+        : throw new PeerException(PeerFailure.Unreachable, $"{to} is gone");
 
     private static PartCall KindOf(byte[] arguments)
     {

@@ -25,7 +25,7 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
     public Task TakeOverAsync(TestBlock block) => block.HandOverAsync(Sharded);
 
     /// <summary>SELECT by the key.</summary>
-    public Task ReadAsync(long key) => RunAsync(TableLockMode.Shared, new ShardAccess(Spread, TestTables.Tuple(key), NeedsView: true), readsHome: false, () =>
+    public Task ReadAsync(long key) => RunAsync(TableLockMode.Shared, Spread.ReadOf(key), readsHome: false, () =>
     {
         reads.Add(Sharded.TryGet(Spread, 0, TestTables.Tuple(key), out ReadOnlySpan<byte> row) ? SpreadLists.Read(row) : new SeenList(key, []));
         return default;
@@ -46,7 +46,7 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
     });
 
     /// <summary>INSERT .. ON CONFLICT DO UPDATE, or UPDATE by the key.</summary>
-    public Task AppendAsync(long key) => RunAsync(TableLockMode.Write, new ShardAccess(Spread, TestTables.Tuple(key), NeedsView: false), readsHome: false, () =>
+    public Task AppendAsync(long key) => RunAsync(TableLockMode.Write, Spread.WriteOf(key), readsHome: false, () =>
     {
         WriteResult result = Sharded.LockRow(Spread, TestTables.Tuple(key), out ReadOnlySpan<byte> row);
         return result.Outcome switch

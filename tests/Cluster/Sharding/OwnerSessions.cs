@@ -24,6 +24,9 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     /// <summary>True when the lease is there, with the maps of the bank's tables, and the home claims none of them.</summary>
     public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table, writes: true));
 
+    /// <summary>True when the lease is there, and no announcement stands.</summary>
+    public bool HasVersion => service.Direct!.Begin() is { Version: not null } ticket && ticket.Has(SpreadLists.Spread, writes: false);
+
     /// <summary>Returns null when the home has to draw the value.</summary>
     public async Task<long?> DrawAsync(uint sequence)
     {
@@ -61,6 +64,64 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
             using IDirectBlock? block = rows.Enter(id, statements, lost);
             return block is not null && await AdmitAsync(rows, table, key) is { } ticket && await TryKeepAsync(block, ticket, body);
         });
+
+    /// <summary>Coordinates a statement. False: nothing has happened. 40003 when the end of the commit is not known.</summary>
+    public Task<bool> TryCoordinateAsync(SpreadStep step) => InSessionAsync(async rows =>
+    {
+        using TimeLimit limit = Surroundings.Time.Limit(step.Limit ?? home!.FailoverTime * 2, closing.Token);
+        IDirectTicket ticket = rows.Begin();
+        using Transaction local = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        using IShardedTransaction others = ticket.Coordinate(local, Surroundings.NewGuid(), [])!;
+        long? number;
+        try
+        {
+            bool isDone = await step.TryRunAsync(ticket, local, others, limit.Token);
+            long read = local.ReadLsn;
+            number = isDone && await ticket.CommitAsync(local) is { } committed ? Math.Max(read, committed) : null;
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+
+        return number is not null && await WaitDurableAsync(number.Value);
+    });
+
+    /// <summary>The same in a block. Returns the other parts that have kept it; null when the home has to take the block over.</summary>
+    public async Task<BlockPart[]?> TryCoordinateAsync(Guid id, int statements, BlockPart[] known, SpreadStep step, CancellationToken lost)
+    {
+        BlockPart[]? kept = null;
+        await InSessionAsync(async rows =>
+        {
+            using TimeLimit limit = Surroundings.Time.Limit(step.Limit ?? home!.FailoverTime * 2, closing.Token);
+            IDirectTicket ticket = rows.Begin();
+            using IDirectBlock? block = rows.Enter(id, statements, lost);
+            if (block is null)
+            {
+                return false;
+            }
+
+            IShardedTransaction others = ticket.Coordinate(block.Transaction, id, known)!;
+            if (!await step.TryRunAsync(ticket, block.Transaction, others, limit.Token) || !await block.TryKeepAsync(ticket))
+            {
+                await block.TakeBackAsync(ticket);
+                return false;
+            }
+
+            try
+            {
+                await WaitDurableAsync(block.Transaction.ReadLsn);
+                kept = ticket.OtherParts;
+            }
+            catch (DbException)
+            {
+                block.GiveUp();
+            }
+
+            return true;
+        });
+        return kept;
+    }
 
     /// <summary>False: the block is as it was, or lost. 40003 when the end of the commit is not known.</summary>
     public Task<bool> TryCommitAsync(Guid id, int statements, IReadOnlyList<BlockPart> others) => InSessionAsync(async rows =>
@@ -134,12 +195,12 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
             bool isDone = body(transaction).Outcome == WriteOutcome.Done;
             transaction.EndStatement();
             await SpreadBank.PauseAsync();
-            if (isDone && block.TryKeep(ticket))
+            if (isDone && await block.TryKeepAsync(ticket))
             {
                 return await WaitDurableAsync(transaction.ReadLsn);
             }
 
-            block.TakeBack();
+            await block.TakeBackAsync(ticket);
         }
         catch (DbException)
         {

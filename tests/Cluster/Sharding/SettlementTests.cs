@@ -164,7 +164,7 @@ public sealed class SettlementTests
         using Transaction home = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
         await sharded.BeginStatementAsync(
-            [new ShardAccess(Table, TestTables.Tuple(key), NeedsView: true)], readsHome: false, CancellationToken.None);
+            [Table.ReadOf(key)], readsHome: false, CancellationToken.None);
         return sharded.TryGet(Table, 0, TestTables.Tuple(key), out _);
     }
 

@@ -42,7 +42,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private Coordinator coordinator = null!;
     private Owners owners = null!;
     private int term;
-    private int directStatements, wideBlocks;
+    private int directStatements, wideBlocks, coordinated;
 
     private SpreadBank(int seed, TimeSpan failoverTime) => (random, FailoverTime, Calls) = (new Random(seed), failoverTime, new OwnerCalls(Places));
 
@@ -73,6 +73,9 @@ internal sealed class SpreadBank : IAsyncDisposable
 
     /// <summary>Those that were answered.</summary>
     public int DirectStatements => directStatements;
+
+    /// <summary>Statements that an owner has coordinated and answered.</summary>
+    public int Coordinated => coordinated;
 
     /// <summary>Of the present reign.</summary>
     public Database Home => home;
@@ -170,7 +173,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
     }
 
-    /// <summary>Moves money by direct blocks until the end. What the owners do not commit is rolled back.</summary>
+    /// <summary>Moves money by direct blocks, and by single statements that an owner coordinates, until the end. What the owners do not commit is rolled back.</summary>
     public async Task TransferDirectlyAsync(int seed, CancellationToken end)
     {
         var chance = new Random(seed);
@@ -182,7 +185,8 @@ internal sealed class SpreadBank : IAsyncDisposable
             using var block = new TestBlock(this);
             try
             {
-                bool isDone = await block.TryRunAsync(Spread, from, transaction => Add(transaction, from, -amount)) && await block.TryRunAsync(Spread, to, transaction => Add(transaction, to, amount))
+                bool isDone = chance.Next(3) == 0 ? await TryCoordinateAsync(AnyOwner(chance), TransferStep(id, from, to, amount))
+                    : await block.TryRunAsync(Spread, from, transaction => Add(transaction, from, -amount)) && await block.TryRunAsync(Spread, to, transaction => Add(transaction, to, amount))
                     && await block.TryRunAsync(Spread, id, transaction => transaction.Insert(Table, TestTables.Tuple(id, amount))) && await TryCommitAsync(block);
                 await (isDone ? Task.CompletedTask : block.RollbackAsync());
                 Note(isDone ? acknowledged : refused, id);
@@ -233,6 +237,19 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
         return false;
     }
+
+    public string AnyOwner(Random chance) => Places.Keys.ElementAt(chance.Next(Places.Count));
+
+    /// <inheritdoc cref="OwnerSessions.TryCoordinateAsync(SpreadStep)"/>
+    public async Task<bool> TryCoordinateAsync(string owner, SpreadStep step)
+    {
+        await Task.Yield();
+        bool isDone = Places.GetValueOrDefault(owner) is { } place && await place.Direct.TryCoordinateAsync(step);
+        Interlocked.Add(ref coordinated, isDone ? 1 : 0);
+        return isDone;
+    }
+
+    public void CountCoordinated() => Interlocked.Increment(ref coordinated);
 
     /// <summary>The home's power goes at an operation that is soon to come.</summary>
     public Task LoseHomeAsync()
@@ -448,6 +465,11 @@ internal sealed class SpreadBank : IAsyncDisposable
             await result.Wait!.WaitAsync(kill);
         }
     }
+
+    private static SpreadStep TransferStep(long id, long from, long to, long amount) => new([Spread.WriteOf(id)], Writes: true, rows =>
+        Add(rows, from, -amount) is { Outcome: not WriteOutcome.Done } first ? first
+        : Add(rows, to, amount) is { Outcome: not WriteOutcome.Done } second ? second
+        : rows.Insert(Spread, TestTables.Tuple(id, amount)));
 
     /// <summary>As the check of a foreign key. Its place may have a part with this lock alone.</summary>
     private static WriteResult Refer(IShardedTransaction sharded, long account) =>

@@ -9,7 +9,7 @@ namespace Picodata.ClusterUnit.Sharding;
 /// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. Under a <see cref="Scheduler"/>, one seed gives one run.</summary>
 internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, SpreadSchema schema, int seed, bool staysOld)
 {
-    private const int Payers = 2, ListClients = 4, DirectClients = 2, BlockClients = 3, DirectPayers = 2;
+    private const int Payers = 2, ListClients = 4, DirectClients = 3, BlockClients = 3, DirectPayers = 2;
 
     /// <summary>Between troubles, at most.</summary>
     private const int MostPause = 8;
@@ -34,6 +34,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             isUpgraded: seed % 4 != 0 && !options.StaysOld);
         await (seed % 3 == 0 ? Task.CompletedTask : BackUpAsync(bank));
         bank.Calls.Passes = _ => Task.FromResult(Surroundings.Chance.Next(CallsForOneLost) != 0);
+        bank.Calls.BeforeBranchCall = () =>
+            Surroundings.Chance.Next(CallsForOneLost * 5) == 0 ? throw new IOException("the line was cut") : SpreadBank.PauseAsync();
         var lists = new SpreadLists(bank);
         var schema = new SpreadSchema(bank, lists.History.Now);
         await using var standby = new BankStandby(bank.Backups);
@@ -46,7 +48,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
         return new ChaosCounts(
             acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
-            chaos.bulk.Committed, cuts.Points, schema.Changes, chaos.sequences.Draws, chaos.copies.Reads, chaos.stale.Reads);
+            chaos.bulk.Committed, cuts.Points, schema.Changes, chaos.sequences.Draws, chaos.copies.Reads, chaos.stale.Reads,
+            bank.Coordinated);
     }
 
     /// <summary>Before the tables are spread, a backup has no parts: the places are replayed from their first rows.</summary>
@@ -155,11 +158,11 @@ internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, strin
 /// <param name="Backups">Restored ones.</param>
 internal readonly record struct ChaosCounts(
     int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
-    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads, int StaleReads)
+    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads, int StaleReads, int Coordinated)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
         a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
         a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions,
         a.PointsInTime + b.PointsInTime, a.DefinitionChanges + b.DefinitionChanges, a.Draws + b.Draws, a.CopyReads + b.CopyReads,
-        a.StaleReads + b.StaleReads);
+        a.StaleReads + b.StaleReads, a.Coordinated + b.Coordinated);
 }

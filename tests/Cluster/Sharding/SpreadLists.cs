@@ -25,7 +25,7 @@ internal sealed class SpreadLists(SpreadBank bank)
     private const int Lists = 8, MostStatements = 4;
 
     /// <summary>Direct appends without an answer. Their clients have seen nothing, so they count only where their elements turn out to be there.</summary>
-    private readonly ConcurrentQueue<(HistoryTransaction Noted, long Began, Append Append)> unanswered = [];
+    private readonly ConcurrentQueue<(HistoryTransaction Noted, long Began, Append[] Appends)> unanswered = [];
 
     private int directBlocks, adoptedBlocks;
 
@@ -75,7 +75,8 @@ internal sealed class SpreadLists(SpreadBank bank)
             HistoryTransaction noted = History.Begin(isRepeatable: false);
             try
             {
-                bool isDone = key < FirstWhole ? await TryDirectlyAsync(noted, key, appends: chance.Next(2) == 0) : await AppendAtHomeAsync(noted, key, kill);
+                bool isDone = chance.Next(2) == 0 ? await TryCoordinatedAsync(noted, chance)
+                    : key < FirstWhole ? await TryDirectlyAsync(noted, key, appends: chance.Next(2) == 0) : await AppendAtHomeAsync(noted, key, kill);
                 noted.Ends(isDone ? TransactionEnd.Committed : TransactionEnd.NotCommitted);
             }
             catch (Exception failure) when (failure is DbException or OperationCanceledException)
@@ -113,10 +114,10 @@ internal sealed class SpreadLists(SpreadBank bank)
         Dictionary<long, IReadOnlyList<long>> last = Enumerable.Range(1, Lists).ToDictionary(key => (long)key, _ => (IReadOnlyList<long>)[]);
         foreach (SeenList list in await bank.ReadAsync(when, Spread, ReadAll))
             last[list.Key] = list.List;
-        while (unanswered.TryDequeue(out (HistoryTransaction Noted, long Began, Append Append) direct))
+        while (unanswered.TryDequeue(out (HistoryTransaction Noted, long Began, Append[] Appends) direct))
         {
-            if (last[direct.Append.Key].Contains(direct.Append.Element))
-                direct.Noted.Note(direct.Began, [], [direct.Append]);
+            if (direct.Appends.Any(append => last[append.Key].Contains(append.Element)))
+                direct.Noted.Note(direct.Began, [], direct.Appends);
         }
         IReadOnlyList<HistoryAnomaly> anomalies = HistoryChecker.Check(History, last);
         if (anomalies.Count > 0)
@@ -172,12 +173,52 @@ internal sealed class SpreadLists(SpreadBank bank)
         }
         catch (DbException) when (appends)
         {
-            unanswered.Enqueue((noted, began, statement.Appends[0]));
+            unanswered.Enqueue((noted, began, [.. statement.Appends]));
             throw;
         }
 
         noted.Note(began, statement.Reads, statement.Appends);
         return true;
+    }
+
+    private async Task<bool> TryCoordinatedAsync(HistoryTransaction noted, Random chance)
+    {
+        (long began, var statement) = (History.Now(), new SeveralLists(noted, chance));
+        noted.Commits();
+        try
+        {
+            if (!await bank.TryCoordinateAsync(bank.AnyOwner(chance), statement.Step))
+            {
+                return false;
+            }
+        }
+        catch (DbException)
+        {
+            unanswered.Enqueue((noted, began, [.. statement.Appends]));
+            throw;
+        }
+
+        noted.Note(began, statement.Reads, statement.Appends);
+        return true;
+    }
+
+    private async Task<bool> TryStepAsync(TestBlock block, HistoryTransaction noted, long key, Random chance)
+    {
+        (long began, bool losesAnswer) = (History.Now(), chance.Next(40) == 0);
+        if (chance.Next(3) == 0)
+        {
+            var several = new SeveralLists(noted, chance);
+            return await block.TryCoordinateAsync(bank.AnyOwner(chance), several.Step, losesAnswer) && Note(several.Reads, several.Appends);
+        }
+
+        var statement = new ListStatement(key, chance.Next(3) == 0 ? null : noted.NextElement());
+        return await block.TryRunAsync(Spread, key, statement.Run, losesAnswer) && Note(statement.Reads, statement.Appends);
+
+        bool Note(IReadOnlyList<SeenList> reads, IReadOnlyList<Append> appends)
+        {
+            noted.Note(began, reads, appends);
+            return true;
+        }
     }
 
     /// <summary>What its owners do not run or commit goes on at home.</summary>
@@ -187,10 +228,8 @@ internal sealed class SpreadLists(SpreadBank bank)
         int left = chance.Next(1, MostStatements + 1);
         for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, FirstWhole) : key)
         {
-            (long began, var statement) = (History.Now(), new ListStatement(key, chance.Next(3) == 0 ? null : noted.NextElement()));
-            if (!await block.TryRunAsync(Spread, key, statement.Run, losesAnswer: chance.Next(40) == 0))
+            if (!await TryStepAsync(block, noted, key, chance))
                 break;
-            noted.Note(began, statement.Reads, statement.Appends);
             await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortFailover.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
         }
         noted.Commits();

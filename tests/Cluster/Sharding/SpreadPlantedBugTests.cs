@@ -39,11 +39,20 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.LeavesNoTrace)] =
             new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,
         [nameof(PlantedBugs.ForgetsUnansweredStatement)] =
-            new DirectBlockTests().A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted,
+            new DirectBlockTests().A_block_is_adopted_without_the_statement_that_its_client_has_not_heard_of,
         [nameof(PlantedBugs.TellsUnsyncedDecision)] =
             new WideBlockTests().A_block_whose_decider_is_lost_before_it_has_decided_is_rolled_back_and_frees_its_row,
         [nameof(PlantedBugs.PreparesLocksInMemory)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.RepeatsFailedBatch)] = new FailedBatchTests().A_failed_batch_does_not_meet_its_own_rows,
+        [nameof(PlantedBugs.MissesMoveElsewhere)] = new OwnerCoordinatorTests().A_coordinator_does_not_read_by_its_old_map,
+        [nameof(PlantedBugs.DecidesWithoutBuckets)] = new OwnerCoordinatorTests().An_owner_without_buckets_decides_nothing,
+        [nameof(PlantedBugs.ReadsOwnRowsPastParts)] =
+            new OwnerCoordinatorTests().A_coordinator_does_not_miss_a_decided_part_of_its_own_rows,
+        [nameof(PlantedBugs.ForgetsLocksOfPart)] = new OwnerCoordinatorTests().A_parent_stays_locked_through_a_restart_of_its_owner,
+        [nameof(PlantedBugs.PartsParentAndChild)] = new OwnerCoordinatorTests().A_block_keeps_no_child_away_from_the_lock_of_its_global_parent,
+        [nameof(PlantedBugs.LendsVoidCut)] = new OwnerCoordinatorTests().A_cut_whose_hold_has_run_out_is_not_lent,
+        [nameof(PlantedBugs.LeavesStatementKept)] =
+            new OwnerCoordinatorTests().A_statement_that_its_coordinator_cannot_keep_is_taken_back_where_it_was_kept,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 

@@ -40,6 +40,23 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         return false;
     }
 
+    /// <summary>The same for a statement that an owner coordinates.</summary>
+    public async Task<bool> TryCoordinateAsync(string owner, SpreadStep step, bool losesAnswer = false)
+    {
+        await Task.Yield();
+        int statements = parts.GetValueOrDefault(owner);
+        BlockPart[] known = [.. parts.Where(part => part.Key != owner).Select(part => new BlockPart(part.Key, part.Value, true))];
+        if (await bank.Places[owner].Direct.TryCoordinateAsync(id, statements, known, step, lost.Token) is not { } kept || losesAnswer)
+        {
+            return false;
+        }
+
+        parts[owner] = statements + 1;
+        Array.ForEach(kept, part => parts[part.Owner] = part.Statements);
+        bank.CountCoordinated();
+        return true;
+    }
+
     /// <summary>False: the home has to take the block over.</summary>
     public async Task<bool> TryCommitAsync()
     {

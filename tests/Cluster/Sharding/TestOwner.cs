@@ -42,6 +42,9 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     /// <summary>How long definitions take.</summary>
     public TimeSpan Lag { get; set; }
 
+    /// <summary>Awaited before a hold or a branch's statement looks for its definitions.</summary>
+    public Func<Task> BeforeDefinitions { get; set; } = () => Task.CompletedTask;
+
     /// <summary>The global rows that its lease waits for come after this.</summary>
     public Task GlobalRowsCome { get; set; } = Task.CompletedTask;
 
@@ -155,6 +158,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     {
         lock (Waited)
             Waited.Add(lsn);
+        await BeforeDefinitions();
         if (Lag > TimeSpan.Zero)
             await Task.Delay(Lag, Surroundings.Time, cancel);
         await (home?.Definitions.BringAsync(Database, lsn, cancel) ?? default);

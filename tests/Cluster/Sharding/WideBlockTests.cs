@@ -196,7 +196,7 @@ public sealed class WideBlockTests
     {
         using Transaction home = Begin(bank);
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
-        await sharded.BeginStatementAsync([new ShardAccess(Table, TestTables.Tuple(key), NeedsView: true)], readsHome: false, CancellationToken.None);
+        await sharded.BeginStatementAsync([Table.ReadOf(key)], readsHome: false, CancellationToken.None);
         return sharded.TryGet(Table, 0, TestTables.Tuple(key), out _);
     }
 

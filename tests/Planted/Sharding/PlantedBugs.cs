@@ -133,4 +133,28 @@ internal static class PlantedBugs
 
     /// <summary>An owner serves branches while the home's parts of earlier epochs are unresolved.</summary>
     public static bool ServesBeforeOrphansEnd { get; set; }
+
+    /// <summary>An owner that coordinates reads its own rows without a look at the parts that are prepared.</summary>
+    public static bool ReadsOwnRowsPastParts { get; set; }
+
+    /// <summary>An owner that coordinates reads its own rows in another view than the cut's.</summary>
+    public static bool ReadsOwnRowsOutsideCut { get; set; }
+
+    /// <summary>The home lends a cut whose holds have not all stood.</summary>
+    public static bool LendsVoidCut { get; set; }
+
+    /// <summary>An owner that coordinates trusts its map although a new one is announced.</summary>
+    public static bool MissesMoveElsewhere { get; set; }
+
+    /// <summary>A statement that has failed stays in the parts that have kept it.</summary>
+    public static bool LeavesStatementKept { get; set; }
+
+    /// <summary>A block keeps a child at one owner whose global parent is locked at another.</summary>
+    public static bool PartsParentAndChild { get; set; }
+
+    /// <summary>A new primary locks only the rows that a prepared part of a block has written.</summary>
+    public static bool ForgetsLocksOfPart { get; set; }
+
+    /// <summary>An owner without buckets decides a statement that it coordinates.</summary>
+    public static bool DecidesWithoutBuckets { get; set; }
 }

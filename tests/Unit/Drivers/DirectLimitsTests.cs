@@ -29,22 +29,35 @@ public sealed class DirectLimitsTests
     }
 
     [Fact]
+    public void A_brief_statement_is_limited_from_when_it_needs_other_replicasets()
+    {
+        limits.Begin(Ms(100), isBrief: true);
+        time.Advance(Ms(500));
+        limits.ExpectOthers();
+        time.Advance(Ms(99));
+        Assert.False(hasExpired);
+
+        time.Advance(Ms(1));
+        Assert.True(hasExpired);
+    }
+
+    [Fact]
     public void The_waits_of_one_statement_share_their_limit()
     {
-        limits.Begin(null);
+        limits.Begin(Ms(100), isBrief: true);
         Assert.Equal(Ms(250), Wait(200));
         Assert.Equal(Ms(50), Wait(60));
         Assert.InRange(Wait(0), TimeSpan.FromTicks(1), Ms(1));
         limits.End();
 
-        limits.Begin(null);
+        limits.Begin(Ms(100), isBrief: true);
         Assert.Equal(Ms(250), Wait(0));
     }
 
     [Fact]
     public void A_wait_takes_a_quarter_of_the_shortest_timeout()
     {
-        limits.Begin(null);
+        limits.Begin(Ms(100), isBrief: true);
         Assert.Equal(Ms(25), limits.BeginWait(Ms(400), TimeSpan.Zero, Ms(100)));
     }
 

@@ -247,7 +247,7 @@ public sealed class OneMomentTests
     {
         using TestSession session = shards.Begin(IsolationLevel.ReadCommitted);
         session.Home.BeginStatement();
-        ShardAccess[] accesses = [.. new[] { first, second }.Select(key => new ShardAccess(TestShards.Spread, TestTables.Tuple(key), NeedsView: true))];
+        ShardAccess[] accesses = [.. new[] { first, second }.Select(key => TestShards.Spread.ReadOf(key))];
         await session.Sharded.BeginStatementAsync(accesses, readsHome: false, CancellationToken.None);
         Assert.True(session.Sharded.TryGet(TestShards.Spread, 0, TestTables.Tuple(first), out ReadOnlySpan<byte> one));
         long value = ValueOf(one);

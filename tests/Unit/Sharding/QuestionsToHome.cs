@@ -9,6 +9,7 @@ internal sealed class QuestionsToHome(Func<ReadOnlyMemory<byte>, ValueTask<ReadO
     public OwnerPeers For(string owner, Func<bool> isUpgraded) =>
         new(owner, this, () => "home", TimeSpan.Zero)
         {
+            Home = () => "home",
             AddressOf = _ => null,
             WaitCurrent = _ => default,
             AreAllUpgraded = isUpgraded,

@@ -41,12 +41,12 @@ internal static class TestBank
     }
 
     public static Task AddAsync(TestSession session, long key, long amount) => session.RunAsync(
-        new ShardAccess(TestShards.Spread, TestTables.Tuple(key), NeedsView: false),
+        TestShards.Spread.WriteOf(key),
         readsHome: false,
         sharded => Change(sharded, key, old => old + amount));
 
     public static Task SetAsync(TestSession session, long key, long value) => session.RunAsync(
-        new ShardAccess(TestShards.Spread, TestTables.Tuple(key), NeedsView: false),
+        TestShards.Spread.WriteOf(key),
         readsHome: false,
         sharded => Change(sharded, key, _ => value));
 
@@ -66,7 +66,7 @@ internal static class TestBank
     public static async Task<long> GetAsync(TestSession session, long key)
     {
         long value = 0;
-        await session.RunAsync(new ShardAccess(TestShards.Spread, TestTables.Tuple(key), NeedsView: true), readsHome: false, sharded =>
+        await session.RunAsync(TestShards.Spread.ReadOf(key), readsHome: false, sharded =>
         {
             Assert.True(sharded.TryGet(TestShards.Spread, 0, TestTables.Tuple(key), out ReadOnlySpan<byte> tuple), $"account {key} is gone");
             value = ValueOf(tuple);

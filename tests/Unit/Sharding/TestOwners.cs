@@ -211,6 +211,12 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask ConfirmAdoptionAsync() => CallAsync("adopt", branch.ConfirmAdoptionAsync);
 
+    public ValueTask JoinAsync(Guid block, int statements) => CallAsync("join", () => branch.JoinAsync(block, statements));
+
+    public ValueTask<bool> KeepAsync(IReadOnlyList<SpreadTable> tables) => CallAsync("keep", () => branch.KeepAsync(tables));
+
+    public ValueTask TakeBackAsync() => CallAsync("take back", branch.TakeBackAsync);
+
     public ValueTask SuspendAsync() => CallAsync("suspend", branch.SuspendAsync);
 
     public ValueTask ResumeAsync() => CallAsync("resume", branch.ResumeAsync);

@@ -91,7 +91,7 @@ public sealed class TransferTests
             {
                 const long Extra = 1_000; // a row of its own, whose value says how far the acknowledged writes have got
                 await InTransactionAsync(shards, IsolationLevel.ReadCommitted, session => session.RunAsync(
-                    new ShardAccess(TestShards.Spread, TestTables.Tuple(Extra + i), NeedsView: false),
+                    TestShards.Spread.WriteOf(Extra + i),
                     readsHome: false,
                     sharded =>
                     {

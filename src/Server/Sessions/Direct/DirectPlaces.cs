@@ -42,6 +42,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
 
+    public DirectOwner? Find(string replicaset) => Now!.All.GetValueOrDefault(replicaset);
+
     public DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader) => Now!.Replicas.Find(table, bucket, reader);
 
     public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request, bool writes) =>
@@ -69,7 +71,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         var placed = model.Replicasets.Keys.Where(model.HasPlacedTables).Select(Find).OfType<DirectOwner>()
             .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
         InstanceRow? self = member.SelfIfKnown;
-        return new Owners(image, maySpread, buckets, placed, self is null ? null : Find(self.ReplicasetName), new(model, self));
+        return new Owners(image, maySpread, buckets, placed, self is null ? null : Find(self.ReplicasetName), new(model, self))
+        {
+            All = model.Replicasets.Keys.Select(Find).OfType<DirectOwner>().ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal),
+        };
 
         DirectOwner? Find(string replicaset) =>
             replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
@@ -123,12 +128,13 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, Dictionary<string, DirectOwner> Placed,
         DirectOwner? Nearest, ReplicaChoice Replicas)
     {
+        /// <summary>What <see cref="DirectPlaces.Find"/> gives.</summary>
+        public required Dictionary<string, DirectOwner> All { get; init; }
+
         /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
         public DirectOwner? Any { get; } =
             Buckets.Values.SelectMany(all => all).Concat(Placed.Values).OfType<DirectOwner>().Distinct().Shuffle().FirstOrDefault();
 
-        public bool Include(string address) =>
-            Nearest?.Address == address || Replicas.Includes(address) || Placed.Values.Any(known => known.Address == address)
-            || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));
+        public bool Include(string address) => Replicas.Includes(address) || All.Values.Any(known => known.Address == address);
     }
 }

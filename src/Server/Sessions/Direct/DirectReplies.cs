@@ -27,12 +27,14 @@ internal static class DirectReplies
             Drawn = drawn,
             Changed = DirectValues.ReadSettings(ref reader),
             HasWritten = reader.ReadBoolean(),
+            OtherParts = DirectValues.ReadParts(ref reader),
             Shape = (ulong)reader.ReadInt64(),
         };
     }
 
     /// <summary>
-    /// Appends the drawn values, and then the reason, or the answer, the settings, whether the block has written, and the shape.
+    /// Appends the drawn values, and then the reason, or the answer, the settings, whether the block has written, its other
+    /// parts, and the shape.
     /// </summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
@@ -47,6 +49,7 @@ internal static class DirectReplies
             writer.WriteBinary(answer);
             writer.Write(reply.Changed);
             writer.WriteBoolean(reply.HasWritten);
+            writer.Write(reply.OtherParts);
             writer.WriteInt64((long)reply.Shape);
         }
         else

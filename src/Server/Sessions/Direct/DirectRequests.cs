@@ -29,15 +29,14 @@ internal static class DirectRequests
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
             Commits = reader.AtEnd ? null : reader.ReadBoolean(),
-            Others = reader.AtEnd ? [] : ReadOthers(ref reader),
         };
     }
 
     /// <summary>
     /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the four flags;
     /// the current span's <c>traceparent</c> or an empty string; the value that was drawn for its key, or nil.
-    /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings and statements; at its end whether it commits,
-    /// and the replicaset and the statements of each other part.
+    /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings, other parts and statements; at its end
+    /// whether it commits.
     /// </summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
     {
@@ -76,35 +75,24 @@ internal static class DirectRequests
         {
             WriteBlock(block, writer);
             writer.Write(block.Settings);
+            writer.Write(block.Parts);
             writer.WriteInt64(request.Statements);
         }
 
         if (request.Commits is { } commits)
         {
             writer.WriteBoolean(commits);
-            foreach (BlockPart part in request.Others)
-            {
-                writer.WriteString(part.Owner);
-                writer.WriteInt64(part.Statements);
-            }
         }
     }
 
     private static BlockState ReadBlock(ref MsgPackReader reader)
     {
         (Guid id, DateTimeOffset startedAt) = (new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero));
-        return new(id, startedAt, reader.TryReadNil() ? null : reader.ReadBoolean()) { Settings = DirectValues.ReadSettings(ref reader) };
-    }
-
-    private static List<BlockPart> ReadOthers(ref MsgPackReader reader)
-    {
-        var others = new List<BlockPart>();
-        while (!reader.AtEnd)
+        return new(id, startedAt, reader.TryReadNil() ? null : reader.ReadBoolean())
         {
-            others.Add(new BlockPart(reader.ReadString(), (int)reader.ReadInt64(), HasWritten: true));
-        }
-
-        return others;
+            Settings = DirectValues.ReadSettings(ref reader),
+            Parts = DirectValues.ReadParts(ref reader),
+        };
     }
 
     private static void WriteBlock(BlockState block, MsgPackWriter writer)

@@ -37,4 +37,26 @@ internal static class DirectValues
             writer.WriteString(settings[i].Value);
         }
     }
+
+    public static void Write(this MsgPackWriter writer, IReadOnlyList<BlockPart> parts)
+    {
+        writer.WriteInt64(parts.Count);
+        for (int i = 0; i < parts.Count; i++)
+        {
+            writer.WriteString(parts[i].Owner);
+            writer.WriteInt64(parts[i].Statements);
+            writer.WriteBoolean(parts[i].HasWritten);
+        }
+    }
+
+    public static BlockPart[] ReadParts(ref MsgPackReader reader)
+    {
+        BlockPart[] parts = reader.ReadInt64() is > 0 and var count ? new BlockPart[count] : [];
+        for (int i = 0; i < parts.Length; i++)
+        {
+            parts[i] = new BlockPart(reader.ReadString(), (int)reader.ReadInt64(), reader.ReadBoolean());
+        }
+
+        return parts;
+    }
 }

@@ -120,8 +120,8 @@ internal sealed class KeyLink
     public int? BucketOfParent(Datum[] values)
     {
         SpreadTable table = Parent.Spread!;
-        keyInIndex ??= [.. table.KeyFields.Select(field => index.Ordinals.ToList().IndexOf(field))];
-        return table.IsWhole || keyInIndex.Contains(-1) ? SpreadTable.AllBuckets
+        keyInIndex ??= table.KeyInIndex(index.Ordinals) ?? [];
+        return keyInIndex.Length == 0 ? SpreadTable.AllBuckets
             : WriteProbe(values) ? BucketHash.Of(probe.Written, keyInIndex, table.BucketCount)
             : null;
     }

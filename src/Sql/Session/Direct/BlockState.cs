@@ -12,10 +12,10 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Its SET LOCAL values, oldest first.</summary>
     public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
 
-    /// <summary>One for each replicaset that has answered a statement. Only the hand-over has these and the following.</summary>
+    /// <summary>One for each replicaset that has kept a statement. A request leaves out that of its own owner.</summary>
     public IReadOnlyList<BlockPart> Parts { get; init; } = [];
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Oldest first. Only the hand-over has these and the following.</summary>
     public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
     /// <summary>For pg_stat_activity.</summary>

@@ -1,54 +1,89 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives a direct statement, and the statements of its functions and foreign keys, the rows and sequence values that its ticket allows
-/// (docs/internals/direct.md). A client's own session has no such object.
+/// Gives a direct statement, and the statements of its functions and foreign keys, the tables, rows and sequence values that its ticket
+/// allows (docs/internals/direct.md). A client's own session has no such object.
 /// </summary>
-internal sealed class DirectAdmission
+internal sealed class DirectAdmission : ISpreadAccess
 {
-    private (DirectStatement Statement, IDirectTicket Ticket)? running;
+    private Run? running;
     private DrawnValue? given;
+    private HomeReason? refusal;
 
     /// <summary>The values that the last statement has drawn here, whatever its outcome.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
-    /// <summary>Why it has refused something to the last statement; null when it has not.</summary>
-    public HomeReason? Refusal { get; private set; }
+    /// <summary>Why something was refused to the running statement; null when nothing was.</summary>
+    public HomeReason? Refusal => refusal ?? running?.Ticket.Refusal;
+
+    private IDirectTicket Ticket => running!.Value.Ticket;
 
     /// <summary>Returns false when the ticket does not admit the statement itself.</summary>
-    public bool TryBegin(DirectStatement statement, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
+    public bool TryBegin(Run run)
     {
-        (running, given, Refusal) = ((statement, ticket), statement.Drawn, null);
+        (running, given, refusal) = (run, run.Statement.Drawn, null);
 
         // After a change the sequence may have been restarted.
         return Note(
             HomeReason.Unavailable,
-            ticket.Version is { } version && (statement.SequenceOid == 0 || given?.LeaseVersion == version)
-                && Admits(statement.Plan.Keyed!, ticket, parameters, evaluation));
+            Ticket.Version is { } version && (run.Statement.SequenceOid == 0 || given?.LeaseVersion == version)
+                && HasTables(run.Statement.Plan.Keyed!));
     }
 
     public void End() => running = null;
 
-    /// <summary>True when this replicaset has the rows that a plan reads. Its writes are checked when the direct statement ends.</summary>
-    public bool Admits(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation) => Note(
-        plan.Obstacle?.Reason ?? HomeReason.OtherRows,
-        running is var (outer, ticket) && plan.Keyed is { } keyed
+    /// <summary>True when a plan can run at an owner, and the home has claimed none of its tables.</summary>
+    public bool Admits(PlannedStatement planned, CachedPlan plan) => Note(
+        plan.Obstacle?.Reason ?? HomeReason.Unavailable,
+        running is { Statement: var outer } && plan.Keyed is { } keyed
 
             // A replica may get new definitions after the statement's columns were described.
             && (!ReferenceEquals(planned, outer.Planned) || plan.Catalog.Catalog.Version == outer.Plan.Catalog.Catalog.Version)
             && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
-                || ((outer.MayWrite || !keyed.Writes) && Admits(keyed, ticket, parameters, evaluation))));
+                || ((outer.MayWrite || !keyed.Writes) && HasTables(keyed))));
 
-    /// <summary>True when a foreign key's check may lock rows of a table. A parent that is not here is left to the home.</summary>
-    public bool AdmitsKeyLocks(TableDef table, bool isParent) => Note(
-        HomeReason.OtherRows,
-        running is var (_, ticket) && (table.Spread is { } spread
-            ? ticket.Has(spread, writes: true)
-            : isParent && KeyedPlan.IsCopied(table) && ticket.HasCopy(table.SpaceId, locksKeys: true)));
+    /// <summary>True when a foreign key's check may lock rows of a table.</summary>
+    public bool AdmitsKeyLocks(TableDef table, bool isParent) => table.Spread is { } spread
+        ? Note(HomeReason.Unavailable, running is not null && Ticket.Has(spread, writes: true))
+        : Note(HomeReason.HomeTable, isParent && KeyedPlan.IsCopied(table))
+            && Note(HomeReason.Unavailable, running is not null && Ticket.HasCopy(table.SpaceId, locksKeys: true));
+
+    /// <summary>The value that a plan's key is going to get from its sequence; null when that is not known.</summary>
+    public long? DrawnFor(KeyedPlan keyed) => given is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
+
+    /// <summary>
+    /// A run that may read any bucket is left to the home. So is one in a stable function that shares its caller's view: other owners
+    /// would show it newer rows than this one.
+    /// </summary>
+    public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
+    {
+        EvaluationContext evaluation = running!.Value.Evaluation;
+        evaluation.RequireHome(when: !Note(HomeReason.OtherRows, !local.SharesView));
+        List<ShardAccess>? accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
+        evaluation.RequireHome(when: !Note(HomeReason.NoKey, accesses is not null));
+        return accesses!;
+    }
+
+    /// <summary>A table without a map has its rows at the home.</summary>
+    public bool IsSpread(uint spaceId) => true;
+
+    public bool IsHere(Transaction local, SpreadTable table, int bucket, bool writes) => Ticket.Admits(table, bucket);
+
+    public bool IsHereNow(Transaction local, SpreadTable table, int bucket) => Ticket.IsHere(table, bucket);
+
+    public IShardedTransaction Begin(Transaction local, IsolationLevel isolation)
+    {
+        Run run = running!.Value;
+        run.Limits.ExpectOthers();
+        IShardedTransaction? rows = Ticket.Coordinate(local, run.Block?.Id ?? NewId(run.Evaluation.Chance), run.Block?.Parts ?? []);
+        run.Evaluation.RequireHome(when: !Note(HomeReason.OtherRows, rows is not null));
+        return rows!;
+    }
 
     /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
     public long Draw(SequenceDef sequence, EvaluationContext evaluation)
@@ -74,39 +109,45 @@ internal sealed class DirectAdmission
 
     private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence, EvaluationContext evaluation)
     {
-        DrawnValue? value = running is var (_, ticket) && Drawn.Count < KeyedPlan.MostDraws
-            ? await DrawAsync(ticket.Rows, sequence).ConfigureAwait(false)
+        DrawnValue? value = running is not null && Drawn.Count < KeyedPlan.MostDraws
+            ? await DrawAsync(Ticket.Rows, sequence).ConfigureAwait(false)
             : null;
         evaluation.RequireHome(when: value is null);
         Drawn.Add(value!.Value);
         return value.Value;
     }
 
-    private bool Note(HomeReason refusal, bool admits)
+    private bool Note(HomeReason reason, bool admits)
     {
-        Refusal ??= admits ? null : refusal;
+        refusal ??= admits ? null : reason;
         return admits;
     }
 
-    private static bool Admits(KeyedPlan keyed, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
+    private static Guid NewId(Random chance)
     {
-        bool admits = true;
+        Span<byte> bytes = stackalloc byte[16];
+        chance.NextBytes(bytes);
+        return new Guid(bytes);
+    }
+
+    private bool HasTables(KeyedPlan keyed)
+    {
+        bool has = true;
         foreach (SpreadTable table in keyed.WrittenTables)
         {
-            admits &= ticket.Has(table, writes: true);
+            has &= Ticket.Has(table, writes: true);
         }
 
         foreach (uint table in keyed.GlobalTables)
         {
-            admits &= ticket.HasCopy(table, locksKeys: false);
+            has &= Ticket.HasCopy(table, locksKeys: false);
         }
 
-        foreach (KeyedUse use in keyed.Uses)
-        {
-            admits &= use.IsNewRow
-                || (KeyedPlan.BucketOf(use, parameters, evaluation) is { } bucket && ticket.Admits(use.Table.Spread!, bucket));
-        }
-
-        return admits;
+        return has;
     }
+
+    /// <summary>One run of a client's statement.</summary>
+    /// <param name="Block">Null when the statement is a transaction by itself.</param>
+    public readonly record struct Run(
+        DirectStatement Statement, IDirectTicket Ticket, BlockState? Block, EvaluationContext Evaluation, DirectLimits Limits);
 }

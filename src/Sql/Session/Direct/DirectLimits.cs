@@ -17,20 +17,29 @@ internal sealed class DirectLimits(TimeProvider time, Action expire)
     private const double ShareOfTimeout = 0.25;
 
     private ITimer? timer;
-    private TimeSpan runLeft, waited;
+    private TimeSpan limit, runLeft, waited;
     private long changedAt;
 
     public bool HasWaited => waited > TimeSpan.Zero;
 
     /// <summary>Begins a statement or its planning.</summary>
-    /// <param name="longest">Its time apart from lock waits; null for no limit.</param>
-    public void Begin(TimeSpan? longest)
+    /// <param name="longest">Its time apart from lock waits.</param>
+    /// <param name="isBrief">It needs no timer as long as it stays on this replicaset.</param>
+    public void Begin(TimeSpan longest, bool isBrief = false)
     {
-        waited = TimeSpan.Zero;
-        if (longest is { } limit)
+        (limit, waited) = (longest, TimeSpan.Zero);
+        if (!isBrief)
         {
-            (runLeft, changedAt) = (limit, time.GetTimestamp());
-            timer = time.CreateTimer(_ => expire(), null, limit, Timeout.InfiniteTimeSpan);
+            StartTimer();
+        }
+    }
+
+    /// <summary>The statement is going to wait for other replicasets.</summary>
+    public void ExpectOthers()
+    {
+        if (timer is null)
+        {
+            StartTimer();
         }
     }
 
@@ -59,6 +68,12 @@ internal sealed class DirectLimits(TimeProvider time, Action expire)
     {
         timer?.Dispose();
         timer = null;
+    }
+
+    private void StartTimer()
+    {
+        (runLeft, changedAt) = (limit, time.GetTimestamp());
+        timer = time.CreateTimer(_ => expire(), null, limit, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The time since the statement last began to run or to wait.</summary>

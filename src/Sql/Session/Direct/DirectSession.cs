@@ -118,6 +118,9 @@ internal sealed class DirectSession(
     public int? BucketOf(DirectStatement statement, Datum[] parameters) =>
         statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn?.Value);
 
+    public IReadOnlyList<ShardAccess> AccessesOf(DirectStatement statement, Datum[] parameters) =>
+        statement.Plan.Keyed!.AccessesOf(parameters, evaluation, statement.Drawn?.Value) ?? [];
+
     public Reader ReaderOf(DirectStatement statement, Datum[] parameters)
     {
         try
@@ -137,7 +140,7 @@ internal sealed class DirectSession(
         bool isDone = false;
         try
         {
-            isDone = await TryRunDirectAsync(statement, parameters, ticket, output, LongestDirectRun).ConfigureAwait(false)
+            isDone = await TryRunDirectAsync(statement, parameters, ticket, block: null, output).ConfigureAwait(false)
                 && await transaction.TryCommitAsync(ticket).ConfigureAwait(false);
         }
         catch (DbException)
@@ -218,6 +221,7 @@ internal sealed class DirectSession(
         OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded } =>
             HomeReason.TooLong,
         DbException { SqlState: SqlStates.LockNotAvailable or SqlStates.DeadlockDetected } => HomeReason.LockWait,
+        DbException { SqlState: SqlStates.ConnectionFailure } => HomeReason.Unavailable,
         _ => evaluation.NeedsHome ? HomeReason.Function : HomeReason.Error,
     };
 
@@ -283,28 +287,28 @@ internal sealed class DirectSession(
         DirectStatement statement, Datum[] parameters, IDirectTicket ticket, IDirectBlock block, BlockState state, ISessionOutput output)
     {
         transaction.OpenBlock(state, block.Transaction);
+        bool isKept = false;
         try
         {
-            if (await TryRunDirectAsync(statement, parameters, ticket, output, LongestRunInBlock).ConfigureAwait(false)
-                && block.TryKeep(ticket))
-            {
-                return true;
-            }
-
-            transaction.RollbackStatement();
-            block.TakeBack();
-            undo.Leave();
-            return false;
+            return isKept = await TryRunDirectAsync(statement, parameters, ticket, state, output).ConfigureAwait(false)
+                && await block.TryKeepAsync(ticket).ConfigureAwait(false);
         }
         finally
         {
+            if (!isKept)
+            {
+                transaction.RollbackStatement();
+                await block.TakeBackAsync(ticket).ConfigureAwait(false);
+                undo.Leave();
+            }
+
             transaction.HandOver();
         }
     }
 
     /// <summary>False when the statement must be rolled back.</summary>
     private async ValueTask<bool> TryRunDirectAsync(
-        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output, TimeSpan longest)
+        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, BlockState? block, ISessionOutput output)
     {
         CachedPlan plan = statement.Plan;
         if (!plan.Backoff.TryRun())
@@ -316,11 +320,11 @@ internal sealed class DirectSession(
         evaluation.NeedsHome = false;
         work.Begin(null);
         evaluation.StatementTimestamp = transaction.InBlock ? evaluation.StatementTimestamp : evaluation.TransactionTimestamp;
-        work.DirectLimits!.Begin(plan.IsBrief ? null : longest);
+        work.DirectLimits!.Begin(block is null ? LongestDirectRun : LongestRunInBlock, plan.IsBrief);
         try
         {
             login.Recognize();
-            if (!admission.TryBegin(statement, ticket, parameters, evaluation)
+            if (!admission.TryBegin(new(statement, ticket, block, evaluation, work.DirectLimits))
                 || (statement.MayWrite && transaction.Users.AreWritesAudited(login.UserId))
                 || limits.Of(plan, parameters).Motion.IsWished)
             {
@@ -335,7 +339,7 @@ internal sealed class DirectSession(
             // A value may have widened its column, which is DDL. The ticket is asked last. A wait for a holder that commits in two
             // phases outlasts it.
             bool isDone = !evaluation.NeedsHome && !transaction.HasDdl && !control.HasDeferredWork && settings.TryKeep();
-            Reason = !isDone ? HomeReason.Function : work.DirectLimits.HasWaited ? HomeReason.LockWait : HomeReason.OtherRows;
+            Reason = !isDone ? HomeReason.Function : work.DirectLimits.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable;
             return isDone;
         }
         catch (Exception error) when (IsLeftToHome(error))

@@ -130,8 +130,11 @@ public interface IDirectSession
     /// <summary>Draws the value that a statement's key needs. Null when the home has to do that, or would refuse the statement.</summary>
     ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows);
 
-    /// <summary>Null when the parameters do not name a bucket.</summary>
+    /// <summary>Null unless the parameters name exactly one bucket.</summary>
     int? BucketOf(DirectStatement statement, Datum[] parameters);
+
+    /// <summary>All buckets that the parameters name. Empty when the statement may read others too.</summary>
+    IReadOnlyList<ShardAccess> AccessesOf(DirectStatement statement, Datum[] parameters);
 
     /// <summary>By the statement's option, or else the session's setting. One that may write or draw needs the leader.</summary>
     Reader ReaderOf(DirectStatement statement, Datum[] parameters);

@@ -20,29 +20,31 @@ internal sealed class KeyRows(
     /// <param name="areOfChild">The values have the child's types.</param>
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
-        bool areMany = all.Count > BriefKeys;
-        if (areMany && spread.IsSpread(link.Parent) && !transaction.Storage!.KeepsView)
+        // An owner cannot run the query for many parents, which has no short list of keys.
+        (bool areMany, bool isSpread) = (all.Count > BriefKeys, spread.IsSpread(link.Parent));
+        if (areMany && isSpread && direct is null && !transaction.Storage!.KeepsView)
         {
             all = await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false);
         }
 
         WaitingTables.RequireRows(link.Parent);
-        int? bucket = areMany || !spread.IsSpread(link.Parent) ? null : BucketOf(link, all, areOfChild);
+        List<Datum[]>? few = areMany || !isSpread ? null : areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
         await KeepPlacesAsync(link.Parent, isParent: true).ConfigureAwait(false);
-        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, bucket);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, few is null ? null : BucketOf(link, few));
         List<Datum[]>? missing = null;
-        foreach (Datum[] values in all)
+        for (int i = 0; i < all.Count; i++)
         {
             evaluation.ThrowIfCancelled();
+            Datum[] wanted = few?[i] ?? (areOfChild ? link.ToParent(all[i], evaluation) : all[i]);
             bool isFound;
-            while (link.LockParent(areOfChild ? link.ToParent(values, evaluation) : values, context, out isFound) is { } wait)
+            while (link.LockParent(wanted, context, out isFound) is { } wait)
             {
                 await runner.WaitLockAsync(wait);
             }
 
             if (!isFound)
             {
-                (missing ??= []).Add(values);
+                (missing ??= []).Add(all[i]);
             }
         }
 
@@ -112,12 +114,12 @@ internal sealed class KeyRows(
     }
 
     /// <summary>Returns null unless all parents are in one known bucket.</summary>
-    private int? BucketOf(KeyLink link, List<Datum[]> all, bool areOfChild)
+    private static int? BucketOf(KeyLink link, List<Datum[]> all)
     {
         int? bucket = null;
         foreach (Datum[] values in all)
         {
-            if (link.BucketOfParent(areOfChild ? link.ToParent(values, evaluation) : values) is not { } next || next != (bucket ??= next))
+            if (link.BucketOfParent(values) is not { } next || next != (bucket ??= next))
             {
                 return null;
             }
@@ -206,7 +208,7 @@ internal sealed class KeyRows(
     private async ValueTask KeepPlacesAsync(TableDef table, bool isParent = false)
     {
         evaluation.RequireHome(when: direct?.AdmitsKeyLocks(table, isParent) == false);
-        while ((spread.IsSpread(table) || transaction.IsDirect)
+        while ((transaction.IsDirect || spread.IsSpread(table))
             && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
         {
             await runner.WaitLockAsync(wait);

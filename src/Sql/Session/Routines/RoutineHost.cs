@@ -43,7 +43,8 @@ internal sealed class RoutineHost(
         }
 
         StatementMemory variables = evaluation.Feature<RoutineCalls>().Memory;
-        var scope = new CallScope(function, transaction, frame, settings, variables, share, engine.Options.Shards?.HasSpread == true);
+        bool hasSpread = engine.Options.Shards?.HasSpread == true || transaction.Elsewhere is not null;
+        var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);
         try
         {
             settings.Identity!.Definer = ownerRights.DefinerOf(function);

@@ -32,7 +32,9 @@ internal sealed class SessionPlans(
                 TypeContext types = settings.Types;
                 cache = path.Temporary is not null
                     ? engine.Plans.NewPrivate()
-                    : engine.Plans.For($"{types.TimeZone.Name}|{types.DateOrder}|{types.DateStyle}|{types.IntervalStyle}|{path.Key}");
+                    : engine.Plans.For(
+                        $"{types.TimeZone.Name}|{types.DateOrder}|{types.DateStyle}|{types.IntervalStyle}|"
+                            + $"{transaction.IsDirect}|{path.Key}");
             }
 
             return cache;
@@ -242,11 +244,16 @@ internal sealed class SessionPlans(
             IsForOwner = transaction.IsDirect,
         };
         PlanNode whole = planner.Plan(bound);
-        PlanNode root = engine.Options.Shards is null ? whole : spread.PushDownIn(catalog.Catalog).Rewrite(whole, bound);
+        HomeObstacle? obstacle = null;
+        KeyedPlan? keyed =
+            engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null;
+
+        // Most plans of an owner read its own rows, for which fragments only cost time. A list of keys is likely to reach others.
+        bool hasFragments = transaction.IsDirect ? keyed?.Listed.Length > 0 : engine.Options.Shards is not null;
+        PlanNode root = hasFragments ? spread.PushDownIn(catalog.Catalog).Rewrite(whole, bound) : whole;
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
-        HomeObstacle? obstacle = null;
         return new CachedPlan
         {
             Bound = bound,
@@ -268,7 +275,7 @@ internal sealed class SessionPlans(
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             CallsWriters = binder.Uses.Called.Exists(function => function.Volatility == Volatility.Volatile),
             LockedParents = engine.Options.Shards is null ? [] : LockedParentsOf(bound, catalog.Catalog),
-            Keyed = engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null,
+            Keyed = keyed,
             Obstacle = obstacle,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,

@@ -10,7 +10,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Extends statements to the other replicasets that hold rows of their tables (docs/internals/sharding.md).
-/// Storage's transaction is the home's part. The coordinator holds the other parts, from the first statement that needs one.
+/// Storage's transaction is the part here. The coordinator holds the other parts, from the first statement that needs one.
 ///
 /// 1. A statement begins on other replicasets after its table locks and before it reads. So it has one snapshot, and no row moves.
 /// 2. A statement that may wait for another instance runs on a thread of its own (<see cref="StatementThreads"/>).
@@ -19,12 +19,18 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class SpreadStatements(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
-    StatementThreads threads, StatementLimits limits) : ISpreadStatements
+    StatementThreads threads, StatementLimits limits, DirectAdmission? direct) : ISpreadStatements
 {
+    /// <summary>What a statement does with those of its tables that are spread for its transaction.</summary>
+    private delegate (List<ShardAccess> Accesses, bool ReadsOthers) Accesses(SpreadTable[] spread);
+
     public ILocalFragments Fragments => engine.Fragments;
 
-    /// <summary>False when the transaction needs the coordinator even for the home's own buckets.</summary>
-    private bool MayStayAtHome => transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false };
+    /// <summary>Null where all rows are here: in a cluster of one replicaset, and for the sessions of a standby.</summary>
+    public ISpreadAccess? Access => (ISpreadAccess?)direct ?? engine.Options.Shards;
+
+    /// <summary>False when the transaction needs the coordinator even for this replicaset's own buckets.</summary>
+    private bool MayStayHere => transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false };
 
     public static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
 
@@ -54,23 +60,27 @@ internal sealed class SpreadStatements(
     {
         context.Spread = null;
         context.Fragments = engine.Fragments;
-        if (plan.SpreadAccesses?.Spread() is not { } spread)
+        if ((direct is null ? plan.SpreadAccesses?.Spread() : plan.Keyed!.Tables) is not [_, ..] spread)
         {
             context.Motion = default;
             return default;
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
-        return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsAtHome(plan, parameters)
+        return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
-            : BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
+            : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));
     }
 
-    public async ValueTask<Task?> BeginSpreadAsync(
-        ExecutionContext context, SpreadAccesses accesses, SpreadTable[] spread, Datum[] parameters)
+    /// <summary>The same for a statement without a plan, on one table.</summary>
+    /// <param name="needsView">False when it asks for the newest versions of single rows.</param>
+    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable table, bool needsView) =>
+        BeginSpreadAsync(context, [table], _ => ([new ShardAccess(table, SpreadTable.AllBuckets, needsView)], ReadsOthers: false));
+
+    private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable[] spread, Accesses accessesOf)
     {
         Transaction current = transaction.Storage!;
-        if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table.SpaceId)) is { } made)
+        if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table)) is { } made)
         {
             return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
         }
@@ -86,7 +96,7 @@ internal sealed class SpreadStatements(
         if (transaction.HasDdl)
         {
             spread = Array.FindAll(spread, table => HasMap(current, table.SpaceId));
-            if (Array.Find(spread, table => IsAltered(current, table) && HasPlaces(current, table.SpaceId)) is { } changed)
+            if (Array.Find(spread, table => IsAltered(current, table) && HasPlaces(current, table)) is { } changed)
             {
                 return await BringHomeAsync(changed, dropsRows: false).ConfigureAwait(false);
             }
@@ -98,9 +108,9 @@ internal sealed class SpreadStatements(
         }
 
         transaction.CheckMembers();
-        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
-        await elsewhere.BeginStatementAsync(
-            accesses.With(spread, parameters), accesses.ReadsOthers(spread), work.Token).ConfigureAwait(false);
+        (List<ShardAccess> accesses, bool readsOthers) = accessesOf(spread);
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(Access!);
+        await elsewhere.BeginStatementAsync(accesses, readsOthers, work.Token).ConfigureAwait(false);
         transaction.WaitsForOwners = true;
         if (context.Statistics is not null)
         {
@@ -169,16 +179,15 @@ internal sealed class SpreadStatements(
     }
 
     /// <summary>True when the open statement can lock rows of a bucket without the coordinator. It holds the table's Write lock.</summary>
-    public bool CanLockAtHome(SpreadTable table, int bucket) =>
-        MayStayAtHome && engine.Options.Shards!.IsAtHomeNow(transaction.Storage!, table, bucket);
+    public bool CanLockHere(SpreadTable table, int bucket) => MayStayHere && Access!.IsHereNow(transaction.Storage!, table, bucket);
 
     public bool IsSpread(IShards shards, TableDef table) =>
-        table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.SpaceId);
+        table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.Spread);
 
-    public bool IsSpread(TableDef table) => table.Spread is not null && engine.Options.Shards is not null && IsSpread(table.SpaceId);
+    public bool IsSpread(TableDef table) => table.Spread is not null && Access is not null && IsSpread(table.SpaceId);
 
     /// <summary>The same question for the planner, which may run outside of a transaction.</summary>
-    public bool IsSpread(uint spaceId) => engine.Options.Shards!.IsSpread(spaceId)
+    public bool IsSpread(uint spaceId) => Access!.IsSpread(spaceId)
         && (!transaction.HasDdl || transaction.Storage is null || HasMap(transaction.Storage, spaceId));
 
     /// <summary>True when this transaction has created the table.</summary>
@@ -221,21 +230,28 @@ internal sealed class SpreadStatements(
     }
 
     /// <summary>
-    /// True when the home has all buckets of the statement. It then needs no coordinator and no thread that may block.
+    /// True when the statement has one bucket, or placed tables, and these are here.
+    /// It then needs no coordinator and no thread that may block.
     /// </summary>
-    private bool IsAtHome(CachedPlan plan, Datum[] parameters)
+    private bool IsHere(CachedPlan plan, Datum[] parameters)
     {
-        if (plan is not { Keyed: { KeepsKeys: true } keyed, CallsRoutines: false } || !MayStayAtHome)
+        // A trigger may change a key. That does not matter for placed tables, which need all their buckets here.
+        if (plan.Keyed is not { } keyed || !MayStayHere
+            || !(keyed.Tables is [{ Replicaset: not null }, ..] || (keyed.KeepsKeys && !(keyed.Writes && plan.CallsRoutines)))
+            || keyed.BucketOf(parameters, evaluation, direct?.DrawnFor(keyed)) is not { } bucket)
         {
             return false;
         }
 
-        // All maps and rows are read in this one view, so no move can come between them.
-        transaction.Storage!.RenewView();
-        foreach (KeyedUse use in keyed.Uses)
+        // All maps and rows are read in this one view, so no move can come between them. Elsewhere a ticket sees to that.
+        if (direct is null)
         {
-            if (KeyedPlan.BucketOf(use, parameters, evaluation) is not { } bucket
-                || !engine.Options.Shards!.IsAtHome(transaction.Storage, use.Table.Spread!, bucket, keyed.Writes))
+            transaction.Storage!.RenewView();
+        }
+
+        foreach (SpreadTable table in keyed.Tables)
+        {
+            if (!Access!.IsHere(transaction.Storage!, table, bucket, keyed.Writes))
             {
                 return false;
             }
@@ -244,12 +260,17 @@ internal sealed class SpreadStatements(
         return true;
     }
 
+    /// <summary>At an owner, a ticket keeps global tables in step with the views. So reading them needs no cut.</summary>
+    private Accesses AccessesOf(CachedPlan plan, Datum[] parameters) => spread => direct is null
+        ? (plan.SpreadAccesses!.With(spread, parameters), plan.SpreadAccesses.ReadsOthers(spread))
+        : (direct.AccessesOf(plan.Keyed!, parameters, transaction.Storage!), false);
+
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>
         !ReferenceEquals(current.Schema.Space(table.SpaceId), CommittedSpace(table.SpaceId));
 
     private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
 
-    private static bool HasPlaces(Transaction current, uint spaceId) =>
-        current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out ReadOnlySpan<byte> map) && SpreadTable.PlacesIn(map) is not [];
+    private static bool HasPlaces(Transaction current, SpreadTable table) =>
+        current.TryGetLatest(SystemSpaces.Schema, table.KeyOfMap.Span, out ReadOnlySpan<byte> map) && SpreadTable.PlacesIn(map) is not [];
 }

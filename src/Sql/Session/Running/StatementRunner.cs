@@ -221,7 +221,7 @@ internal sealed class StatementRunner(
         new(OpenOnTableAsync(find, mode), threads);
 
     /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
-    /// <param name="bucket">That of all these rows, if it is known and the caller holds the table's Write lock.</param>
+    /// <param name="bucket">That of all these rows of a spread table, if it is known and the caller holds the table's Write lock.</param>
     public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table, bool areMany = false, int? bucket = null) =>
         new(OpenByKeyAsync(table, areMany, bucket), threads);
 
@@ -287,7 +287,7 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            evaluation.RequireHome(when: direct?.Admits(planned, plan, parameters, evaluation) == false);
+            evaluation.RequireHome(when: direct?.Admits(planned, plan) == false);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -305,7 +305,7 @@ internal sealed class StatementRunner(
                 continue;
             }
 
-            if (engine.Options.Shards is not null
+            if (spread.Access is not null
                 && await spread.BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
             {
                 await work.WaitLockAsync(moved).ConfigureAwait(false);
@@ -493,10 +493,7 @@ internal sealed class StatementRunner(
             }
             else if (spread.IsSpread(table))
             {
-                IShards shards = engine.Options.Shards!;
-                SpreadAccesses accesses = mode == TableLockMode.Write
-                    ? SpreadAccesses.ByKey(table, shards) : SpreadAccesses.Whole(table, shards);
-                wait = await spread.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false);
+                wait = await spread.BeginSpreadAsync(context, table.Spread!, needsView: mode != TableLockMode.Write).ConfigureAwait(false);
             }
 
             if (wait is null)
@@ -518,10 +515,8 @@ internal sealed class StatementRunner(
         while (true)
         {
             ExecutionContext context = SideContext(BeginStatement());
-            bool isHere = !spread.IsSpread(table) || (bucket is { } only && spread.CanLockAtHome(table.Spread!, only));
-            SpreadAccesses? accesses = isHere ? null : SpreadAccesses.ByKey(table, engine.Options.Shards!);
-            if (accesses is null
-                || await spread.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false) is not { } wait)
+            bool isHere = bucket is { } only ? spread.CanLockHere(table.Spread!, only) : !spread.IsSpread(table);
+            if (isHere || await spread.BeginSpreadAsync(context, table.Spread!, needsView: false).ConfigureAwait(false) is not { } wait)
             {
                 return context;
             }

@@ -17,6 +17,9 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>Those whose rows i3 has.</summary>
     public long[] OtherKeys { get; private set; } = [];
 
+    /// <summary>One whose rows the home has.</summary>
+    public long HomeKey => Enumerable.Range(1, 300).First(id => !Keys.Contains(id) && !OtherKeys.Contains(id));
+
     internal ClusterProcesses Processes { get; private set; } = null!;
 
     public static async Task<object?> RunAsync(NpgsqlConnection connection, string sql)

@@ -9,7 +9,7 @@ namespace Picodata.EndToEnd.Cluster;
 [Trait("speed", "slow")]
 public sealed class DirectJoinTests(DirectCluster cluster)
 {
-    private static readonly string[] OfOneBucket =
+    private static readonly string[] WithKeys =
     [
         "SELECT string_agg(c.n || ':' || o.line, ',' ORDER BY line) FROM {c} c JOIN {o} o ON o.customer = c.id WHERE c.id = {key}",
         "SELECT count(*) || ':' || count(o.line) FROM {c} c LEFT JOIN {o} o ON o.customer = c.id AND o.line > 2 WHERE c.id = {key}",
@@ -23,6 +23,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "UPDATE {c} SET n = (SELECT count(*) FROM {o} WHERE customer = {key}) WHERE id = {key} RETURNING n",
         "UPDATE {o} o SET total = line * 10 FROM {c} c WHERE c.id = o.customer AND c.id = {key} AND line = 2 RETURNING total",
         "WITH own AS (UPDATE {o} SET total = total WHERE customer = {key} RETURNING 1) SELECT count(*) FROM own",
+        "SELECT count(*) FROM {c} c, {o} o WHERE c.id = {key} AND o.customer = {other}",
         "SELECT sum(g) FROM {o}, generate_series(1, line) g WHERE customer = {key}",
         "SELECT max(total) FROM (SELECT total FROM {o} WHERE customer = {key} FOR UPDATE) locked",
         "WITH RECURSIVE r AS (SELECT 1 AS n UNION SELECT line FROM {o}, r WHERE customer = {key} AND line = n + 1) SELECT max(n) FROM r",
@@ -30,10 +31,9 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             + "RETURNING total",
     ];
 
-    private static readonly string[] OfSeveral =
+    private static readonly string[] WithoutKeys =
     [
         "SELECT count(*) FROM {c} c JOIN {o} o ON o.line = c.n + 1 WHERE c.id = {key}",
-        "SELECT count(*) FROM {c} c, {o} o WHERE c.id = {key} AND o.customer = {other}",
         "SELECT count(*) FROM {c} c RIGHT JOIN {o} o ON o.customer = c.id AND c.id = {key}",
         "SELECT count(*) FROM {o} o LEFT JOIN {c} c ON c.id = o.customer AND o.customer = {key}",
         "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
@@ -51,7 +51,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
     [Theory]
     [InlineData("i2")]
     [InlineData("i3")]
-    public async Task Those_of_one_bucket_run_at_the_owner_and_others_at_the_home(string instance)
+    public async Task Those_with_keys_run_at_an_owner_and_others_at_the_home(string instance)
     {
         (string c, long key, long other) = (await cluster.TableAsync(), cluster.Keys[0], cluster.OtherKeys[0]);
         await cluster.AtHomeAsync(
@@ -64,7 +64,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync(), atHome = await cluster.Processes[instance].OpenAsync();
         await RunAsync(atHome, "SET direct_statements = off");
 
-        foreach (string sql in OfOneBucket.Select(Text))
+        foreach (string sql in WithKeys.Select(Text))
         {
             object? expected = await RunAsync(atHome, sql);
             Assert.NotNull(expected);
@@ -72,7 +72,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             Assert.Equal((sql, expected), (sql, await RunAsync(client, sql)));
         }
 
-        foreach (string sql in OfSeveral.Select(Text))
+        foreach (string sql in WithoutKeys.Select(Text))
         {
             Assert.Equal((sql, (await RunAsync(atHome, sql), false)), (sql, await cluster.TellAsync(client, sql)));
         }

@@ -46,15 +46,16 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT pg_notify('channel', '') FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_advisory_xact_lock(1) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT (SELECT count(*) FROM {t}) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT n FROM {t} WHERE id = {key} OR id = 1")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} OR n = 1")]
     [InlineData("SELECT repeat('x', 100000) FROM {t} WHERE id = {key}")]
-    [InlineData("UPDATE {t} SET id = {other} WHERE id = {key}")]
-    public async Task What_needs_more_than_one_bucket_runs_at_the_home(string sql)
+    [InlineData("SELECT n FROM {t} WHERE id IN ({key}, {home})")]
+    [InlineData("UPDATE {t} SET id = {home} WHERE id = {key}")]
+    public async Task What_needs_more_than_the_owners_have_runs_at_the_home(string sql)
     {
         string t = await cluster.TableAsync();
         await using NpgsqlConnection client = await ConnectAsync(t);
 
-        sql = sql.Replace("{t}", t).Replace("{key}", $"{Key}").Replace("{other}", $"{cluster.OtherKeys[0]}");
+        sql = sql.Replace("{t}", t).Replace("{key}", $"{Key}").Replace("{home}", $"{cluster.HomeKey}");
         Assert.False((await cluster.TellAsync(client, sql)).IsDirect);
     }
 

@@ -54,7 +54,7 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     [InlineData("NEW.seen := nextval('s_{t}'); PERFORM pg_backend_pid();")]
     [InlineData("BEGIN PERFORM txid_current(); NEW.seen := NEW.seen + 1; EXCEPTION WHEN OTHERS THEN NULL; END;")]
     [InlineData("FOR NEW.seen IN SELECT sum(n) + 1 FROM {t} LOOP END LOOP;")]
-    public async Task One_that_needs_more_runs_at_the_home(string body)
+    public async Task One_that_needs_more_has_its_effect_once(string body)
     {
         string t = await cluster.TableAsync(", seen int DEFAULT 0");
         await cluster.AtHomeAsync(
@@ -76,12 +76,12 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     }
 
     [Fact]
-    public async Task A_function_that_writes_runs_at_the_clients_instance_if_that_has_its_rows()
+    public async Task A_function_that_writes_runs_at_the_clients_instance_unless_it_needs_the_home()
     {
         string t = await cluster.TableAsync();
         await cluster.AtHomeAsync(
             $"""
-            INSERT INTO {t} VALUES ({cluster.OtherKeys[0]});
+            INSERT INTO {t} VALUES ({cluster.OtherKeys[0]}), ({cluster.HomeKey});
             CREATE FUNCTION add_{t}(key bigint) RETURNS int LANGUAGE plpgsql AS $$
             DECLARE total int;
             BEGIN
@@ -93,8 +93,9 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
 
         await cluster.UntilDirectAsync(client, $"SELECT add_{t}({Key})");
+        await cluster.UntilDirectAsync(client, $"SELECT add_{t}({cluster.OtherKeys[0]})");
 
-        Assert.Equal((1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.OtherKeys[0]})"));
+        Assert.Equal((1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.HomeKey})"));
         Assert.Equal((-1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
     }
 

@@ -19,7 +19,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("no_key", "SELECT sum(n) FROM {t}"),
         ("no_table", "SELECT 1"),
         ("home_bucket", "SELECT n FROM {t} WHERE id = {home}"),
-        ("other_rows", "BEGIN|UPDATE {t} SET id = {other} WHERE id = {key}"),
+        ("home_bucket", "BEGIN|UPDATE {t} SET id = {home} WHERE id = {key}"),
+        ("other_rows", "SELECT sum_{t}({key}, {other})"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT 1 / n FROM {t} WHERE id = {key}"),
         ("too_long", "SELECT repeat('x', 100000) FROM {t} WHERE id = {key}"),
@@ -50,7 +51,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     [Theory]
     [InlineData("SELECT n FROM {t} JOIN g_{t} USING (id) WHERE id = {key}", null)]
     [InlineData("SELECT count(*) FROM pg_class", null)]
-    [InlineData("SELECT sum(n) FROM {t}", "it reads table \"{t}\" without a single value of the distribution key (id)")]
+    [InlineData("SELECT sum(n) FROM {t}", "it reads table \"{t}\" without values of the distribution key (id)")]
     [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
     [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
     public async Task EXPLAIN_names_the_table_that_needs_the_home(string sql, string? cause)
@@ -67,12 +68,17 @@ public sealed class HomeReasonTests(DirectCluster cluster)
 
     private string Text(string sql, string t) => sql.Replace("{t}", t).Replace("{key}", $"{cluster.Keys[0]}")
         .Replace("{other}", $"{cluster.OtherKeys[0]}")
-        .Replace("{home}", $"{Enumerable.Range(1, 300).First(id => !cluster.Keys.Contains(id) && !cluster.OtherKeys.Contains(id))}");
+        .Replace("{home}", $"{cluster.HomeKey}");
 
     private async Task<string> TablesAsync()
     {
         string t = await cluster.TableAsync();
-        await cluster.AtHomeAsync($"CREATE TABLE g_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE TABLE g_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY;
+            CREATE FUNCTION sum_{t}(a bigint, b bigint) RETURNS bigint STABLE LANGUAGE plpgsql
+            AS 'BEGIN RETURN (SELECT sum(n) FROM {t} WHERE id IN (a, b)); END'
+            """);
         return t;
     }
 }

@@ -46,9 +46,9 @@ internal sealed class HomeShards(Database database) : IShards
     }
 
     /// <summary>Never: all statements are to go the coordinator's way.</summary>
-    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;
+    public bool IsHere(Transaction home, SpreadTable table, int bucket, bool writes) => false;
 
-    public bool IsAtHomeNow(Transaction home, SpreadTable table, int bucket) => false;
+    public bool IsHereNow(Transaction home, SpreadTable table, int bucket) => false;
 
     public ValueTask<IDisposable> AnnounceChangeAsync()
     {

@@ -1,0 +1,76 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// An owner as the coordinator of one direct statement (docs/internals/direct.md). Used by one thread at a time.
+///
+/// The statement's table locks here keep the home's claims waiting, and its ticket fails if a map or a definition may have changed.
+/// So nothing here looks at either again.
+/// </summary>
+internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, JoinedParts parts) : ICoordinator
+{
+    public string Here => reign.Wire.Replicaset;
+
+    public TimeProvider Time => reign.Time;
+
+    public ShardMaps Maps => peers.Maps;
+
+    public long MapChanges => 0;
+
+    public LockHolders Locks => peers.Locks;
+
+    public UpgradeGate Gate => peers.Gate;
+
+    public int MostUnheardWrites => peers.Environment.MostUnheardWrites;
+
+    public bool MayExchange => false;
+
+    /// <summary>Why it has left the statement to the home; null when it has not.</summary>
+    public HomeReason? Refusal { get; private set; }
+
+    public Coordinator RequireHome() => throw Refuse(HomeReason.Command);
+
+    public Owner Owner(string name) => peers.Owner(name);
+
+    /// <summary>The mover claims the table at the sources of its keys, so their parts cannot write it.</summary>
+    public BucketKeys? KeysOf(uint spaceId) => null;
+
+    public async ValueTask<Place> BeginAsync(string owner, IsolationLevel isolation, CancellationToken cancel) => peers.IsHome(owner)
+        ? throw Refuse(HomeReason.HomeBucket)
+        : parts.Join(await Owner(owner).BeginAsync(isolation, cancel).ConfigureAwait(false));
+
+    public async ValueTask OpenHereAsync(ReadScope scope, Transaction local, CancellationToken cancel)
+    {
+#if PLANTED_BUGS
+        if (PlantedBugs.ReadsOwnRowsPastParts)
+        {
+            return;
+        }
+#endif
+        if (!await reign.Questions.TryOpenViewAsync(scope, local, cancel).ConfigureAwait(false))
+        {
+            throw Refuse(HomeReason.Unavailable);
+        }
+    }
+
+    public async ValueTask<IMoment> CutAsync(
+        IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel) =>
+        await peers.Cuts.BorrowAsync([Here, .. owners], [.. deciders], cancel).ConfigureAwait(false)
+            ?? throw Refuse(HomeReason.Unavailable);
+
+    public async ValueTask<bool> TryUseAsync(IMoment moment, ReadScope scope, Transaction local, CancellationToken cancel) =>
+#if PLANTED_BUGS
+        PlantedBugs.ReadsOwnRowsOutsideCut ||
+#endif
+        (reign.Cuts.TryGetValue(moment.Cut, out PlaceCut? cut)
+            && await cut.TryUseAsync(scope, local.RenewView, cancel).ConfigureAwait(false));
+
+    private DbException Refuse(HomeReason reason)
+    {
+        Refusal ??= reason;
+        return new DbException(SqlStates.FeatureNotSupported, "the statement can run only on the home replicaset");
+    }
+}

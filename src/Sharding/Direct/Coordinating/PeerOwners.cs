@@ -1,0 +1,62 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace Picodata.Sharding;
+
+/// <summary>The streams, cuts, maps and lock holders of all statements that an owner's primary coordinates. Thread-safe.</summary>
+internal sealed class PeerOwners : IAsyncDisposable
+{
+    private readonly ConcurrentDictionary<string, Owner> known = new();
+    private readonly CancellationTokenSource life = new();
+    private readonly OwnerPeers peers;
+    private readonly Owners streams;
+
+    public PeerOwners(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
+    {
+        this.peers = peers;
+        Environment = new CoordinatorEnvironment { Time = reign.Time, FateOf = peers.FateOf };
+        Cuts = new CutBorrower(reign.Wire);
+        Gate = new UpgradeGate(() => true, reign.Time);
+
+        // The leases of both ends order these branches against the home's changes. So they need no term, fence or definitions.
+        var options = new OwnersOptions
+        {
+            Cluster = cluster,
+            Name = peers.Replicaset,
+            Term = () => 0,
+            Process = Guid.Empty,
+            AddressOf = peers.AddressOf,
+            Definitions = () => 0,
+            Time = reign.Time,
+            IsOfOwner = true,
+        };
+        streams = new Owners(peers.Network, options, log);
+        streams.Ask(reign.Decisions, isUpgraded: () => true);
+    }
+
+    public CoordinatorEnvironment Environment { get; }
+
+    public CutBorrower Cuts { get; }
+
+    /// <summary>It is always gone: there are no leases before all members are upgraded.</summary>
+    public UpgradeGate Gate { get; }
+
+    /// <summary>A table without a map belongs to <see cref="PartNote.Home"/>.</summary>
+    public ShardMaps Maps { get; } = new(PartNote.Home);
+
+    public LockHolders Locks { get; } = new(new LockUpgrade(() => true)) { IsOfOwner = true };
+
+    /// <summary>How long the end of a statement waits for other parts. A block must reach the home well within a lease.</summary>
+    public TimeSpan Patience => peers.FailoverTime / 4;
+
+    public bool IsHome(string replicaset) => replicaset == PartNote.Home || replicaset == peers.Home();
+
+    public Owner Owner(string name) =>
+        known.GetOrAdd(name, static (name, self) => new Owner(name, self.streams, self.Environment, self.life.Token), this);
+
+    public async ValueTask DisposeAsync()
+    {
+        await life.CancelAsync().ConfigureAwait(false);
+        await streams.DisposeAsync().ConfigureAwait(false);
+    }
+}
