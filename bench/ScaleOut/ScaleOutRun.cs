@@ -14,7 +14,7 @@ internal sealed class ScaleOutRun(string root, int seconds)
     private const int WarmTransactions = 20;
 
     private static readonly Workload[] Workloads =
-        [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read];
+        [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read, TenantWorkloads.Transfer];
 
     /// <summary>Microseconds for each transaction on one replicaset.</summary>
     private readonly Dictionary<Workload, double> baseline = [];

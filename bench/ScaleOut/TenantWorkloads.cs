@@ -9,6 +9,7 @@ internal static class TenantWorkloads
             DISTRIBUTED BY (tenant);
         CREATE TABLE ticket (tenant int, id serial, project int, title text, PRIMARY KEY (tenant, id),
             FOREIGN KEY (tenant, project) REFERENCES project) DISTRIBUTED BY (tenant);
+        CREATE TABLE credit (tenant int, id int, amount int, PRIMARY KEY (tenant, id)) DISTRIBUTED BY (tenant);
         INSERT INTO tariff SELECT id, 'tariff ' || id, 1000 * id FROM generate_series(0, 4) id
         """;
 
@@ -23,8 +24,17 @@ internal static class TenantWorkloads
     public static Workload Read { get; } = new("read", client =>
         client.NumberAsync("SELECT tickets FROM project WHERE tenant = $1 AND id = $2", client.Key, client.Random.Next(Projects)));
 
+    /// <summary>One statement that reads and writes the rows of two tenants. Those are mostly on different replicasets.</summary>
+    public static Workload Transfer { get; } = new(
+        "transfer",
+        client => client.QueryAsync(
+            "UPDATE credit SET amount = amount + CASE tenant WHEN $1 THEN -1 ELSE 1 END WHERE tenant IN ($1, $2) AND id = $3",
+            client.Key, client.RemoteKey(percent: 100), client.Random.Next(Projects)),
+        "SELECT abs(sum(amount)) FROM credit");
+
     public static string Rows(int tenant) =>
-        $"INSERT INTO project SELECT {tenant}, id, id % 5, 0 FROM generate_series(0, {Projects - 1}) id";
+        $"INSERT INTO project SELECT {tenant}, id, id % 5, 0 FROM generate_series(0, {Projects - 1}) id; "
+            + $"INSERT INTO credit SELECT {tenant}, id, 0 FROM generate_series(0, {Projects - 1}) id";
 
     private static async Task AddTicketAsync(Terminal client)
     {
