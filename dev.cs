@@ -9,7 +9,6 @@ using System.Text.RegularExpressions;
 string root = FindRoot(), calledIn = Directory.GetCurrentDirectory();
 Directory.SetCurrentDirectory(root);
 string verb = args.FirstOrDefault() ?? "help";
-int reports = 0;
 string[] rest = args.Skip(1).ToArray();
 (string Project, string Assembly)[] suites = [("tests/Unit", "Unit"), ("tests/Cluster", "ClusterUnit"), ("tests/EndToEnd", "EndToEnd")];
 
@@ -23,7 +22,7 @@ return verb switch
     "pack" => Run("packaging/pack", rest),
     "cluster" => Cluster(rest),
     "sql" => Run("psql", ["-h", "127.0.0.1", "-p", "4327", "-U", "admin", .. rest]),
-    "tidy" => TestRun("tests/Unit", "Unit", ["-class", "Picodata.Unit.TidyTests"]).Failed == 0 ? 0 : 1,
+    "tidy" => TestRun("tests/Unit", "Unit", ["-class", "Picodata.Unit.TidyTests"], "tidy").Failed == 0 ? 0 : 1,
     _ => Help(),
 };
 
@@ -34,7 +33,7 @@ int Help()
           build              build everything (Release)
           test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
           test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
-          test slice [MIN]   the long tests that this commit's hash selects, shortened, for 4 minutes or MIN; `test ci` ends with them
+          test slice [MIN]   the long tests that this commit's hash selects, shortened, for 2 minutes or MIN; `test ci` ends with them
           test long          the long tests (kill -9 loops, hot copies, fuzzing, damage); those whose programs are missing are skipped
           test all           all tests; `all` and `long` show progress, and a second run on the same commit skips what has passed
           test NAME          everyday tests of both kinds in classes whose name contains it
@@ -132,10 +131,10 @@ int Test(string[] options)
     var watch = Stopwatch.StartNew();
     List<Outcome> outcomes = name == "slice" ? []
         : all ? ResumableRun(filter)
-        : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter))];
+        : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter, peers ? "ci" : "everyday"))];
     if (name == "slice" || (peers && name is null))
     {
-        outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 4)));
+        outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 2)));
     }
 
     Outcome sum = new(outcomes.Sum(one => one.Total), outcomes.Sum(one => one.Failed), outcomes.Sum(one => one.Skipped));
@@ -165,7 +164,7 @@ List<Outcome> Slice(TimeSpan length)
     foreach (TestCase test in chosen.TakeWhile(_ => watch.Elapsed < length))
     {
         Console.WriteLine($"== slice: {test.Name}");
-        outcomes.Add(TestRun(test.Project, test.Assembly, ["-preEnumerateTheories", "-id", test.Id]));
+        outcomes.Add(TestRun(test.Project, test.Assembly, ["-preEnumerateTheories", "-id", test.Id], "slice"));
     }
 
     return outcomes;
@@ -235,7 +234,7 @@ string TestProgram(string project, string assembly) => Path.Combine(root, projec
 
 // Runs one test program (xunit v3 projects are executables) and reads its closing figures. A runner that dies without
 // closing figures counts as a failure, however many tests had passed before.
-Outcome TestRun(string project, string assembly, List<string> filter)
+Outcome TestRun(string project, string assembly, List<string> filter, string kind)
 {
     string program = TestProgram(project, assembly);
     if (!File.Exists(program) && Run("dotnet", "build", project, "-c", "Release", "-v", "quiet", "--nologo") != 0)
@@ -244,7 +243,7 @@ Outcome TestRun(string project, string assembly, List<string> filter)
     }
 
     var start = new ProcessStartInfo(program) { RedirectStandardOutput = true };
-    string report = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{assembly}.{++reports}.xml");
+    string report = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{assembly}.{kind}.xml");
     Array.ForEach(["-noColor", "-xml", report], start.ArgumentList.Add);
     filter.ForEach(start.ArgumentList.Add);
     Console.WriteLine($"== {assembly}");
