@@ -16,6 +16,7 @@ internal sealed class CoordinatedStatement
     private readonly JoinedParts parts;
     private readonly OwnerCoordinator coordinator;
     private readonly ShardedTransaction rows;
+    private HomeReason? refusal;
 
     /// <param name="known">The block's parts as its client knows them.</param>
     public CoordinatedStatement(DirectRows owner, DirectTicket ticket, Transaction local, Guid block, IReadOnlyList<BlockPart> known)
@@ -29,7 +30,7 @@ internal sealed class CoordinatedStatement
     public IShardedTransaction Rows => rows;
 
     /// <inheritdoc cref="OwnerCoordinator.Refusal"/>
-    public HomeReason? Refusal => coordinator.Refusal;
+    public HomeReason? Refusal => refusal ?? coordinator.Refusal;
 
     /// <inheritdoc cref="JoinedParts.Kept"/>
     public BlockPart[] Kept => parts.Kept;
@@ -42,7 +43,7 @@ internal sealed class CoordinatedStatement
 #if PLANTED_BUGS
         mayStay |= PlantedBugs.PartsParentAndChild;
 #endif
-        if (!mayStay || !await WithinPatienceAsync(parts.TryKeepAsync(rows.Detach())).ConfigureAwait(false) || !block.TryKeep(ticket))
+        if (!Note(mayStay) || !await WithinPatienceAsync(parts.TryKeepAsync(rows.Detach())).ConfigureAwait(false) || !block.TryKeep(ticket))
         {
             return false;
         }
@@ -76,7 +77,7 @@ internal sealed class CoordinatedStatement
                 return await ticket.CommitHereAsync(local).ConfigureAwait(false);
             }
 
-            if (!MayDecide(local, tables) || !ticket.AdmitsWrites(local, 0))
+            if (!Note(MayDecide(local, tables)) || !ticket.AdmitsWrites(local, 0))
             {
                 return null;
             }
@@ -94,6 +95,12 @@ internal sealed class CoordinatedStatement
         {
             await parts.TakeBackAsync().ConfigureAwait(false);
         }
+    }
+
+    private bool Note(bool mayStay)
+    {
+        refusal = mayStay ? null : HomeReason.OtherRows;
+        return mayStay;
     }
 
     /// <summary>Silence counts as a refusal.</summary>

@@ -172,7 +172,7 @@ internal sealed class DirectSession(
             throw;
         }
 
-        return CountDirect(isDone);
+        return CountDirect(isDone, ticket);
     }
 
     public async ValueTask<bool> RunAsync(
@@ -183,12 +183,12 @@ internal sealed class DirectSession(
         {
             bool isKept = await TryKeepAsync(statement, parameters, ticket, block, state, output).ConfigureAwait(false);
             await (isKept ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
-            return CountDirect(isKept);
+            return CountDirect(isKept, ticket);
         }
         catch (DbException)
         {
             block.GiveUp();
-            return CountDirect(isDone: false);
+            return CountDirect(isDone: false, ticket);
         }
     }
 
@@ -361,7 +361,7 @@ internal sealed class DirectSession(
         }
     }
 
-    private bool CountDirect(bool isDone)
+    private bool CountDirect(bool isDone, IDirectTicket ticket)
     {
         if (isDone)
         {
@@ -370,6 +370,7 @@ internal sealed class DirectSession(
         }
         else
         {
+            Reason = ticket.Refusal ?? Reason;
             clock.Forget();
         }
 

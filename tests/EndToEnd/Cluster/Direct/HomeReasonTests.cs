@@ -21,6 +21,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("home_bucket", "SELECT n FROM {t} WHERE id = {home}"),
         ("home_bucket", "BEGIN|UPDATE {t} SET id = {home} WHERE id = {key}"),
         ("other_rows", "SELECT sum_{t}({key}, {other})"),
+        ("other_rows", "BEGIN|INSERT INTO c_{t} VALUES ({key}, 1), ({other}, 1)"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT 1 / n FROM {t} WHERE id = {key}"),
         ("too_long", "SELECT repeat('x', 100000) FROM {t} WHERE id = {key}"),
@@ -76,6 +77,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         await cluster.AtHomeAsync(
             $"""
             CREATE TABLE g_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY;
+            CREATE TABLE parent_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY; INSERT INTO parent_{t} VALUES (1);
+            CREATE TABLE c_{t} (id bigint PRIMARY KEY, parent bigint REFERENCES parent_{t});
             CREATE FUNCTION sum_{t}(a bigint, b bigint) RETURNS bigint STABLE LANGUAGE plpgsql
             AS 'BEGIN RETURN (SELECT sum(n) FROM {t} WHERE id IN (a, b)); END'
             """);
