@@ -36,8 +36,11 @@ internal sealed partial class ShardedTransaction
     public bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple)
     {
         ShardMap map = coordinator.Maps.Newest(home, table);
-        string[] owners = PlacesOfKey(table, indexId) is { } places ? [map.OwnerOf(BucketHash.Of(key, places, table.BucketCount))] : [.. map.Owners];
+        int bucket = PlacesOfKey(table, indexId) is { } places ? BucketHash.Of(key, places, table.BucketCount) : SpreadTable.AllBuckets;
+        string[] owners = bucket == SpreadTable.AllBuckets ? [.. map.Owners] : [map.OwnerOf(bucket)];
         Array.ForEach(owners, WaitApplied);
+        if (owners.Contains(coordinator.Here))
+            WaitForParts(table, bucket);
         return (owners.Contains(coordinator.Here) && home.TryGetLatest(table.SpaceId, indexId, key, out tuple)) || TryGetElsewhere(owners, table.SpaceId, indexId, key, isLatest: true, out tuple);
     }
 
@@ -188,9 +191,17 @@ internal sealed partial class ShardedTransaction
             return new WriteResult(IsForLife ? WriteOutcome.Conflict : WriteOutcome.Gone);
         if (now != coordinator.Here && locking != RowLocking.ForKey)
             (usedTables ??= [])[table.SpaceId] = table;
+        if (now == coordinator.Here)
+            WaitForParts(table, bucket);
         owner = now;
         return default;
     }
+
+    /// <summary>
+    /// Call this before a local row is locked, or read without a view. A prepared part may belong to a commit that its client has
+    /// heard of. The statement must neither miss its rows nor take it for a concurrent holder, whose deleted rows it would skip.
+    /// </summary>
+    private void WaitForParts(SpreadTable table, int bucket) => coordinator.EndOfParts(new ReadScope(table.SpaceId, bucket))?.Wait(cancel);
 
     private static DbException Unplaced(SpreadTable table, int bucket) => new(
         SqlStates.ObjectNotInPrerequisiteState, $"Failed to get replicaset from bucket {bucket}: no replicaset of tier '{table.Tier}' is filled yet",

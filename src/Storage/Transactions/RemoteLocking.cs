@@ -39,6 +39,19 @@ public static class RemoteLocking
         }
     }
 
+    /// <summary>
+    /// False when only open transactions of this database are in the way of a wait. The client of a branch or of a prepared part may
+    /// hear of its end before the locks here are freed.
+    /// </summary>
+    public static bool MayWaitForEnded(this Transaction transaction, Task wait)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            Transaction[] holders = [.. transaction.Engine.Locks.BlockersOf(wait)];
+            return holders is [] || Array.Exists(holders, holder => holder.IsBranch || holder.HasPromised);
+        }
+    }
+
     /// <summary>Begins the part of a transaction whose coordinator holds the table locks.</summary>
     public static Transaction BeginBranch(this Database database, IsolationLevel isolation) =>
         new(database.Engine, isolation, readOnly: false) { IsBranch = true };

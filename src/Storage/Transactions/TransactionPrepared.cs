@@ -6,6 +6,9 @@ namespace Picodata.Storage;
 /// <summary>The transaction's part in <see cref="PreparedRecord"/>.</summary>
 public sealed unsafe partial class Transaction
 {
+    /// <summary>It has been prepared, and may have gone on since. Under the gate.</summary>
+    internal bool HasPromised { get; private set; }
+
     /// <summary>
     /// Promises to commit: writes the record, by a commit of its own, and gives its number (0 when there was nothing to write). The promise holds when that is acknowledged. From here on the transaction only
     /// holds its locks; <see cref="Rollback"/> frees them. When this throws, nothing has happened, and the transaction is to be rolled back.
@@ -49,6 +52,8 @@ public sealed unsafe partial class Transaction
             {
                 CheckStillValid();
             }
+
+            HasPromised = true;
 
             // The record stands for users' rows. One of deletions alone is shorter than what it frees, and must pass when memory is full.
             // The work memory that was counted for the writes covers the parts after the first.

@@ -216,6 +216,30 @@ public sealed class OwnerCoordinatorTests
         Assert.Equal([West[0]], found);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_statement_without_a_view_waits_for_a_decided_part_of_its_own_rows(bool locks)
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(4));
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
+        await CommitAsync(bank, Insert(East[0], West[0]));
+        byte[] key = TestTables.Tuple(West[0]);
+        var outcomes = new List<WriteOutcome>();
+        var step = new SpreadStep([Table.WriteOf(West[0])], Writes: true, rows =>
+        {
+            outcomes.Add(locks ? rows.LockRow(Table, key, out _).Outcome
+                : rows.TryGetLatest(Table, 0, key, out _) ? WriteOutcome.Done : WriteOutcome.Gone);
+            return default;
+        });
+
+        Assert.False(await bank.Places["west"].Direct.TryCoordinateAsync(step with { Limit = TimeSpan.FromMilliseconds(100) }));
+
+        bank.Calls.Passes = _ => Task.FromResult(true);
+        await Poll.UntilAsync(() => bank.Places["west"].Direct.TryCoordinateAsync(step), pauseMs: 1);
+        Assert.Equal([WriteOutcome.Done], outcomes.Distinct());
+    }
+
     [Fact]
     public async Task A_coordinator_does_not_read_by_its_old_map()
     {

@@ -48,6 +48,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.DecidesWithoutBuckets)] = new OwnerCoordinatorTests().An_owner_without_buckets_decides_nothing,
         [nameof(PlantedBugs.ReadsOwnRowsPastParts)] =
             new OwnerCoordinatorTests().A_coordinator_does_not_miss_a_decided_part_of_its_own_rows,
+        [nameof(PlantedBugs.LocksOwnRowsPastParts)] =
+            () => new OwnerCoordinatorTests().A_statement_without_a_view_waits_for_a_decided_part_of_its_own_rows(locks: true),
         [nameof(PlantedBugs.ForgetsLocksOfPart)] = new OwnerCoordinatorTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.PartsParentAndChild)] = new OwnerCoordinatorTests().A_block_keeps_no_child_away_from_the_lock_of_its_global_parent,
         [nameof(PlantedBugs.LendsVoidCut)] = new OwnerCoordinatorTests().A_cut_whose_hold_has_run_out_is_not_lent,

@@ -137,6 +137,9 @@ internal static class PlantedBugs
     /// <summary>An owner that coordinates reads its own rows without a look at the parts that are prepared.</summary>
     public static bool ReadsOwnRowsPastParts { get; set; }
 
+    /// <summary>An owner that coordinates locks its own rows without a look at the parts that are prepared.</summary>
+    public static bool LocksOwnRowsPastParts { get; set; }
+
     /// <summary>An owner that coordinates reads its own rows in another view than the cut's.</summary>
     public static bool ReadsOwnRowsOutsideCut { get; set; }
 

@@ -56,6 +56,12 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
         }
     }
 
+    public Task? EndOfParts(ReadScope scope) =>
+#if PLANTED_BUGS
+        PlantedBugs.LocksOwnRowsPastParts ? null :
+#endif
+        reign.Buckets.Now.EndOfThoseIn(scope);
+
     public async ValueTask<IMoment> CutAsync(
         IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel) =>
         await peers.Cuts.BorrowAsync([Here, .. owners], [.. deciders], cancel).ConfigureAwait(false)

@@ -140,6 +140,42 @@ public sealed class CoordinatedStatementTests(DirectCluster cluster)
             "SELECT string_agg(n::text, ' ' ORDER BY array_position(ARRAY[{a}, {b}, {x}, {y}], id::int)) FROM {t} WHERE n <> 0", t)));
     }
 
+    /// <summary>A client hears of a transaction's end before the owners have freed its locks.</summary>
+    [Fact]
+    public async Task A_statement_does_not_skip_the_rows_of_a_transaction_that_has_just_ended()
+    {
+        string t = await TablesAsync();
+        string paying = Text("SELECT {t}_pay({y}, {x}, 1) * 10 + {t}_pay({x}, {y}, 0)", t);
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync(), home = await OpenAtHomeAsync();
+        await cluster.UntilDirectAsync(client, paying);
+        await RunAsync(home, $"DELETE FROM {t}_child");
+
+        for (int round = 0; round < 60; round++)
+        {
+            await RunAsync(home, Text("DELETE FROM {t}; INSERT INTO {t} VALUES ({a}, 1), ({x}, 3), ({y}, 4), ({home}, 0)", t));
+            Assert.Equal(43, await RunAsync(client, paying));
+        }
+    }
+
+    /// <summary>The holder may have ended, and only the home knows that.</summary>
+    [Fact]
+    public async Task The_home_decides_whether_to_skip_a_row_that_a_branch_has_locked()
+    {
+        string t = await TablesAsync();
+        string skipping = Text("SELECT count(*) FROM (SELECT FROM {t} WHERE id IN ({a}, {y}) FOR UPDATE SKIP LOCKED) free", t);
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync(), holder = await OpenAtHomeAsync();
+        foreach (string key in (string[])["{a}", "{y}"])
+        {
+            await cluster.UntilDirectAsync(client, skipping);
+            await RunAsync(holder, Text($"BEGIN; SELECT FROM {t} WHERE id = {key} FOR UPDATE", t));
+
+            Assert.Equal((1L, false), await cluster.TellAsync(client, skipping));
+
+            await RunAsync(holder, "ROLLBACK");
+            Assert.Equal(2L, await RunAsync(client, skipping));
+        }
+    }
+
     [Fact]
     public async Task The_rights_and_policies_of_the_client_hold_at_the_other_owner()
     {
