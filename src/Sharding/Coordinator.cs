@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -77,9 +76,8 @@ public interface ITierPlaces
 /// </summary>
 public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposable
 {
-    private readonly IOwners owners;
     private readonly CoordinatorEnvironment environment;
-    private readonly ConcurrentDictionary<string, Owner> known = new();
+    private readonly KnownOwners known;
     private readonly CancellationTokenSource life = new();
     private readonly OwnerSamples samples;
     private readonly HomeDecider deciding;
@@ -94,8 +92,8 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     {
         Database = database;
         Home = home;
-        this.owners = owners;
         this.environment = environment;
+        known = new KnownOwners(owners, environment, life.Token);
         Maps = new ShardMaps(home);
         moving = new MoverLocks(environment.Time);
         Gate = new UpgradeGate(() => environment.KnowsParts() && environment.AreMembersCurrent(), environment.Time);
@@ -247,8 +245,7 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
         Leases.Close();
     }
 
-    internal Owner Owner(string name) =>
-        known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.environment, self.life.Token), this);
+    internal Owner Owner(string name) => known.Get(name);
 
     internal void NoteMapChange() => Interlocked.Increment(ref mapChanges);
 

@@ -1,4 +1,4 @@
-using Picodata.Core;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
@@ -9,68 +9,27 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed class CutBorrower(PartWire wire)
 {
-    private readonly Lock gate = new();
-    private List<Reader> waiting = [];
-    private bool isAsking;
+    private readonly CutQueue queue = new();
 
     /// <summary>Returns null when the home gives no cut with all these owners.</summary>
     /// <param name="deciders">Further replicasets that the cut includes unless they are silent.</param>
-    public async Task<IMoment?> BorrowAsync(string[] owners, string[] deciders, CancellationToken cancel)
-    {
-        var reader = new Reader(owners, deciders);
-        bool wasAsking;
-        lock (gate)
-        {
-            waiting.Add(reader);
-            (wasAsking, isAsking) = (isAsking, true);
-        }
-
-        if (!wasAsking)
-        {
-            _ = AskAsync();
-        }
-
-        await using (cancel.UnsafeRegister((_, token) => reader.Answer.TrySetCanceled(token), null).ConfigureAwait(false))
-        {
-            return await reader.Answer.Task.ConfigureAwait(false);
-        }
-    }
+    public Task<IMoment?> BorrowAsync(string[] owners, string[] deciders, CancellationToken cancel) =>
+        queue.WaitAsync(new CutReader(owners, deciders, ViewUses.None), AskAsync, cancel);
 
     private async Task AskAsync()
     {
-        // The cuts serve other statements too, so they are not part of this one's trace.
-        Traces.Current = null;
-        while (TakeWaiting() is [_, ..] readers)
+        List<CutReader> readers;
+        do
         {
+            readers = queue.Take();
             MsgPackWriter arguments = PartWire.Begin(PartCall.LendCut, 2);
             arguments.WriteTexts([.. readers.SelectMany(reader => reader.Owners).Distinct()]);
             arguments.WriteTexts([.. readers.SelectMany(reader => reader.Deciders).Distinct()]);
             BorrowedCut? cut = await wire.CallAsync(PartNote.Home, arguments).ConfigureAwait(false) is { } answer
                 ? new BorrowedCut(wire, answer.Span, readers.Count)
                 : null;
-            foreach (Reader reader in readers)
-            {
-                IMoment? moment = cut?.Share();
-                if (!reader.Answer.TrySetResult(moment))
-                {
-                    moment?.Dispose();
-                }
-            }
+            readers.ForEach(reader => reader.Give(cut?.Share()));
         }
-    }
-
-    private List<Reader> TakeWaiting()
-    {
-        lock (gate)
-        {
-            (List<Reader> taken, waiting) = (waiting, []);
-            isAsking = taken.Count > 0;
-            return taken;
-        }
-    }
-
-    private sealed record Reader(string[] Owners, string[] Deciders)
-    {
-        public TaskCompletionSource<IMoment?> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (!queue.TryFinish(readers));
     }
 }

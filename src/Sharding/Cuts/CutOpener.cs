@@ -15,9 +15,7 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
 
     private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(1), ShortestRest = TimeSpan.FromMilliseconds(1);
 
-    private readonly Lock gate = new();
-    private List<Request> waiting = [];
-    private bool isRunning;
+    private readonly CutQueue queue = new();
     private long lastNumber = firstNumber;
     private TimeSpan hold;
 
@@ -33,63 +31,33 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
     public async Task<IMoment> RequestAsync(
         IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel)
     {
-        var request = new Request([.. owners, .. deciders.Where(name => coordinator.Owner(name).Answering.IsCompleted)], uses);
-        bool wasRunning;
-        lock (gate)
-        {
-            waiting.Add(request);
-            (wasRunning, isRunning) = (isRunning, true);
-        }
-
-        if (!wasRunning)
-        {
-            _ = RunAsync();
-        }
-
-        await using (cancel.UnsafeRegister((_, token) => request.Answer.TrySetCanceled(token), null).ConfigureAwait(false))
-        {
-            return await request.Answer.Task.ConfigureAwait(false);
-        }
+        var reader = new CutReader([.. owners], [.. deciders.Where(name => coordinator.Owner(name).Answering.IsCompleted)], uses);
+        return (await queue.WaitAsync(reader, RunAsync, cancel).ConfigureAwait(false))!;
     }
 
     private async Task RunAsync()
     {
-        // The cuts serve other statements too, so they are not part of this one's trace.
-        Traces.Current = null;
         while (true)
         {
-            List<Request> served = [];
+            List<CutReader> served = [];
             try
             {
                 await RestAsync().ConfigureAwait(false);
-                served = TakeWaiting();
+                served = queue.Take();
                 await work.RunAsync(() => CutAsync(served)).ConfigureAwait(false);
             }
             catch (Exception failure)
             {
                 Exception error = failure is OperationCanceledException ? Owner.Away(coordinator.Home, failure) : failure;
-                (served.Count > 0 ? served : TakeWaiting()).ForEach(request => request.Answer.TrySetException(error));
+                (served.Count > 0 ? served : queue.Take()).ForEach(reader => reader.Answer.TrySetException(error));
             }
 
-            lock (gate)
+            if (queue.TryFinish(served))
             {
-                waiting.AddRange(served.Where(request => !request.Answer.Task.IsCompleted));
-                if (!(isRunning = waiting.Count > 0))
-                {
-                    return;
-                }
+                return;
             }
 
             await PoolThread.Anew;
-        }
-    }
-
-    private List<Request> TakeWaiting()
-    {
-        lock (gate)
-        {
-            (List<Request> taken, waiting) = (waiting, []);
-            return taken;
         }
     }
 
@@ -101,14 +69,14 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
         }
     }
 
-    private async Task CutAsync(List<Request> requests)
+    private async Task CutAsync(List<CutReader> readers)
     {
         hold = hold > shortestHold ? hold : shortestHold;
         var cut = new SharedCut(coordinator, ++lastNumber, hold, work.Life);
         CutResult result = await cut.RunAsync(
-            requests.SelectMany(request => request.Owners).Distinct(),
-            requests.Aggregate(ViewUses.None, (all, request) => all | request.Uses),
-            () => requests.ForEach(request => Serve(request, cut.Share()))).ConfigureAwait(false);
+            readers.SelectMany(reader => reader.Owners.Concat(reader.Deciders)).Distinct(),
+            readers.Aggregate(ViewUses.None, (all, reader) => all | reader.Uses),
+            () => readers.ForEach(reader => reader.Give(cut.Share()))).ConfigureAwait(false);
 
         if (result.HasDelayed)
         {
@@ -118,18 +86,5 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
         }
 
         hold = !result.WasInTime && hold < LongestHold ? hold * 2 : result.Took < hold / 4 ? hold / 2 : hold;
-    }
-
-    private static void Serve(Request request, IMoment moment)
-    {
-        if (!request.Answer.TrySetResult(moment))
-        {
-            moment.Dispose();
-        }
-    }
-
-    private sealed record Request(string[] Owners, ViewUses Uses)
-    {
-        public TaskCompletionSource<IMoment> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -10,7 +10,7 @@ internal static class ExtensionFunctions
     public static void Add(FunctionBuilder builder)
     {
         SqlType uuid = SqlType.Uuid, text = SqlType.Text, bytes = SqlType.Bytea;
-        builder.Scalar("uuid_generate_v4", [], uuid, (_, context) => Datum.Uuid(BinaryFunctions.RandomUuid(context.Chance)), Volatility.Volatile);
+        builder.Scalar("uuid_generate_v4", [], uuid, (_, context) => Datum.Uuid(context.Chance.NextUuid()), Volatility.Volatile);
         builder.Binary("uuid_generate_v3", uuid, text, uuid, (space, name) => NamedUuid(space, name, HashAlgorithmName.MD5, 3));
         builder.Binary("uuid_generate_v5", uuid, text, uuid, (space, name) => NamedUuid(space, name, HashAlgorithmName.SHA1, 5));
         builder.Scalar("uuid_nil", [], uuid, (_, _) => Datum.Uuid(Guid.Empty));

@@ -9,8 +9,8 @@ internal static class Bootstrap
     public static RecoveredState Run(Engine engine, StorageOptions options, StorageEnvironment environment, InstanceDirectory directory)
     {
         InstanceData.RequireNoneBelow(environment.Files, options.Directory);
-        Guid instance = options.InstanceUuid ?? NewUuid(environment.Random);
-        Guid replicaset = options.ReplicasetUuid ?? NewUuid(environment.Random);
+        Guid instance = options.InstanceUuid ?? environment.Random.NextUuid();
+        Guid replicaset = options.ReplicasetUuid ?? environment.Random.NextUuid();
         Load(engine, instance, replicaset);
         engine.FinishRecovery(1);
         return new RecoveredState(VClock.Empty, instance, null) { Leftovers = directory.Leftovers, NeedsCheckpoint = true };
@@ -22,15 +22,5 @@ internal static class Bootstrap
         foreach (BootstrapRow row in BootstrapRows.Create(instance, replicaset))
             engine.LoadSnapshotRow(row.SpaceId, row.Tuple.Span);
         engine.FinishSnapshot();
-    }
-
-    /// <summary>A version 4 UUID from the environment's chance.</summary>
-    private static Guid NewUuid(Random chance)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        chance.NextBytes(bytes);
-        bytes[6] = (byte)((bytes[6] & 0x0f) | 0x40);
-        bytes[8] = (byte)((bytes[8] & 0x3f) | 0x80);
-        return new Guid(bytes, bigEndian: true);
     }
 }

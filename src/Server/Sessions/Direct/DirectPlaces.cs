@@ -54,13 +54,15 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     private Owners Look(CatalogImage image)
     {
         ClusterModel model = ClusterModel.From(image);
+        var primaries = model.Replicasets.Keys.Select(Locate).OfType<DirectOwner>()
+            .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
         var buckets = new Dictionary<string, DirectOwner?[]>(StringComparer.Ordinal);
 
         // A home of 0.2.0 could not take a block's savepoints and settings over.
         bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
         foreach (BucketRow row in model.Buckets.Where(row => isUpgraded && row.TargetReplicaset is null))
         {
-            if (Find(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
+            if (primaries.GetValueOrDefault(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
             {
                 DirectOwner?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new DirectOwner?[tier.BucketCount]);
                 all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(owner);
@@ -68,15 +70,12 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
 
         bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
-        var placed = model.Replicasets.Keys.Where(model.HasPlacedTables).Select(Find).OfType<DirectOwner>()
-            .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
+        var placed = primaries.Where(primary => model.HasPlacedTables(primary.Key)).ToDictionary(StringComparer.Ordinal);
         InstanceRow? self = member.SelfIfKnown;
-        return new Owners(image, maySpread, buckets, placed, self is null ? null : Find(self.ReplicasetName), new(model, self))
-        {
-            All = model.Replicasets.Keys.Select(Find).OfType<DirectOwner>().ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal),
-        };
+        DirectOwner? nearest = self is null ? null : primaries.GetValueOrDefault(self.ReplicasetName);
+        return new Owners(image, maySpread, primaries, buckets, placed, nearest, new(model, self));
 
-        DirectOwner? Find(string replicaset) =>
+        DirectOwner? Locate(string replicaset) =>
             replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
             && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary)
             && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address
@@ -122,15 +121,13 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
     }
 
+    /// <param name="All">For each replicaset but the home, what <see cref="Find"/> gives.</param>
     /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
     /// <param name="Placed">For each replicaset with placed tables, what <see cref="PrimaryOf"/> gives.</param>
     private sealed record Owners(
-        CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, Dictionary<string, DirectOwner> Placed,
-        DirectOwner? Nearest, ReplicaChoice Replicas)
+        CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner> All, Dictionary<string, DirectOwner?[]> Buckets,
+        Dictionary<string, DirectOwner> Placed, DirectOwner? Nearest, ReplicaChoice Replicas)
     {
-        /// <summary>What <see cref="DirectPlaces.Find"/> gives.</summary>
-        public required Dictionary<string, DirectOwner> All { get; init; }
-
         /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
         public DirectOwner? Any { get; } =
             Buckets.Values.SelectMany(all => all).Concat(Placed.Values).OfType<DirectOwner>().Distinct().Shuffle().FirstOrDefault();

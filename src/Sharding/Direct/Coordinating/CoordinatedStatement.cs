@@ -16,7 +16,6 @@ internal sealed class CoordinatedStatement
     private readonly JoinedParts parts;
     private readonly OwnerCoordinator coordinator;
     private readonly ShardedTransaction rows;
-    private HomeReason? refusal;
 
     /// <param name="known">The block's parts as its client knows them.</param>
     public CoordinatedStatement(DirectRows owner, DirectTicket ticket, Transaction local, Guid block, IReadOnlyList<BlockPart> known)
@@ -30,7 +29,7 @@ internal sealed class CoordinatedStatement
     public IShardedTransaction Rows => rows;
 
     /// <inheritdoc cref="OwnerCoordinator.Refusal"/>
-    public HomeReason? Refusal => refusal ?? coordinator.Refusal;
+    public HomeReason? Refusal => coordinator.Refusal;
 
     /// <inheritdoc cref="JoinedParts.Kept"/>
     public BlockPart[] Kept => parts.Kept;
@@ -99,7 +98,7 @@ internal sealed class CoordinatedStatement
 
     private bool Note(bool mayStay)
     {
-        refusal = mayStay ? null : HomeReason.OtherRows;
+        coordinator.Refusal ??= mayStay ? null : HomeReason.OtherRows;
         return mayStay;
     }
 

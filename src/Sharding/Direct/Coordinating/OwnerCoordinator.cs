@@ -28,8 +28,8 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
 
     public bool MayExchange => false;
 
-    /// <summary>Why it has left the statement to the home; null when it has not.</summary>
-    public HomeReason? Refusal { get; private set; }
+    /// <summary>The first reason for which the statement is left to the home; null when there is none.</summary>
+    public HomeReason? Refusal { get; set; }
 
     public Coordinator RequireHome() => throw Refuse(HomeReason.Command);
 

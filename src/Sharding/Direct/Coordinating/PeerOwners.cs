@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace Picodata.Sharding;
@@ -6,10 +5,10 @@ namespace Picodata.Sharding;
 /// <summary>The streams, cuts, maps and lock holders of all statements that an owner's primary coordinates. Thread-safe.</summary>
 internal sealed class PeerOwners : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, Owner> known = new();
     private readonly CancellationTokenSource life = new();
     private readonly OwnerPeers peers;
     private readonly Owners streams;
+    private readonly KnownOwners known;
 
     public PeerOwners(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
     {
@@ -32,6 +31,7 @@ internal sealed class PeerOwners : IAsyncDisposable
         };
         streams = new Owners(peers.Network, options, log);
         streams.Ask(reign.Decisions, isUpgraded: () => true);
+        known = new KnownOwners(streams, Environment, life.Token);
     }
 
     public CoordinatorEnvironment Environment { get; }
@@ -51,8 +51,7 @@ internal sealed class PeerOwners : IAsyncDisposable
 
     public bool IsHome(string replicaset) => replicaset == PartNote.Home || replicaset == peers.Home();
 
-    public Owner Owner(string name) =>
-        known.GetOrAdd(name, static (name, self) => new Owner(name, self.streams, self.Environment, self.life.Token), this);
+    public Owner Owner(string name) => known.Get(name);
 
     public async ValueTask DisposeAsync()
     {

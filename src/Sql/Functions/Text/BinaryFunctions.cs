@@ -37,7 +37,7 @@ internal static class BinaryFunctions
         builder.Binary("convert_from", bytes, text, text, (a, b) => Datum.Text(ClientEncoding.Get(b.AsText).Decode(a.AsBytes)));
         builder.Binary("convert_to", text, text, bytes, (a, b) => Datum.Bytes(ClientEncoding.Get(b.AsText).Encode(a.AsText)));
         builder.Scalar("convert", [bytes, text, text], bytes, (a, _) => Datum.Bytes(ClientEncoding.Get(a[2].AsText).Encode(ClientEncoding.Get(a[1].AsText).Decode(a[0].AsBytes))));
-        builder.Scalar("gen_random_uuid", [], SqlType.Uuid, (_, context) => Datum.Uuid(RandomUuid(context.Chance)), Volatility.Volatile);
+        builder.Scalar("gen_random_uuid", [], SqlType.Uuid, (_, context) => Datum.Uuid(context.Chance.NextUuid()), Volatility.Volatile);
     }
 
     private static byte[] Overlay(byte[] bytes, byte[] part, long from, long count) => from < 1
@@ -99,15 +99,5 @@ internal static class BinaryFunctions
             default:
                 throw new DbException(SqlStates.InvalidParameterValue, $"unrecognized encoding: \"{format}\"");
         }
-    }
-
-    /// <summary>A version 4 uuid from the context's source of chance.</summary>
-    internal static Guid RandomUuid(Random random)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        random.NextBytes(bytes);
-        bytes[6] = (byte)((bytes[6] & 0x0f) | 0x40);
-        bytes[8] = (byte)((bytes[8] & 0x3f) | 0x80);
-        return new Guid(bytes, bigEndian: true);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class DirectAdmission : ISpreadAccess
     {
         Run run = running!.Value;
         run.Limits.ExpectOthers();
-        IShardedTransaction? rows = Ticket.Coordinate(local, run.Block?.Id ?? NewId(run.Evaluation.Chance), run.Block?.Parts ?? []);
+        IShardedTransaction? rows = Ticket.Coordinate(local, run.Block?.Id ?? run.Evaluation.Chance.NextUuid(), run.Block?.Parts ?? []);
         run.Evaluation.RequireHome(when: !Note(HomeReason.OtherRows, rows is not null));
         return rows!;
     }
@@ -121,13 +121,6 @@ internal sealed class DirectAdmission : ISpreadAccess
     {
         refusal ??= admits ? null : reason;
         return admits;
-    }
-
-    private static Guid NewId(Random chance)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        chance.NextBytes(bytes);
-        return new Guid(bytes);
     }
 
     private bool HasTables(KeyedPlan keyed)
