@@ -42,6 +42,11 @@ public sealed unsafe partial class Transaction
             return 0;
         }
 
+        if (note.Length > engine.MaxTupleSize / 2)
+        {
+            throw new DbException(SqlStates.ProgramLimitExceeded, "the note of a prepared transaction does not fit in a row");
+        }
+
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
         var bytes = new MsgPackWriter();
         IEnumerable<RecoveredRow> record = PreparedRecord.Make(

@@ -146,6 +146,23 @@ public sealed class OwnerCoordinatorTests
     }
 
     [Fact]
+    public async Task A_block_whose_row_locks_fit_in_no_record_is_committed_by_the_home()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using var block = new TestBlock(bank);
+        Assert.True(await block.TryRunAsync(Table, East[0], InsertHere(East[0])));
+        Assert.True(await block.TryRunAsync(Table, West[0], part =>
+        {
+            Assert.All(Enumerable.Range(1000, 100_000), key => TestTables.Done(part.LockRow(Table.SpaceId, TestTables.Tuple(key))));
+            return InsertHere(West[0])(part);
+        }));
+
+        Assert.False(await block.TryCommitAsync());
+
+        Assert.Equal(new[] { East[0], West[0] }.Order(), await AdoptAsync(bank, block));
+    }
+
+    [Fact]
     public async Task A_block_keeps_no_child_away_from_the_lock_of_its_global_parent()
     {
         await using SpreadBank bank = await StartAsync();
