@@ -1,14 +1,27 @@
 namespace Picodata.Sql;
 
-/// <summary>Sends a plan's next runs to the home after its direct runs have failed. Sessions share it; a race costs one run.</summary>
+/// <summary>
+/// Sends a plan's next runs to the home after its direct runs have failed. The sessions of a client's instance share it; a race costs
+/// one run.
+/// </summary>
 internal sealed class DirectBackoff
 {
-    private const int MostRoutesSkipped = 15, RunsSkippedWhenLong = 32;
+    /// <summary>A run that is too long wastes up to half a second, so such a plan is tried less often.</summary>
+    private const int MostSkipped = 15, MostSkippedWhenLong = 255;
 
-    private int routesLeft, routesNext, runsLeft;
+    private int left, next;
 
-    /// <summary>At the client's instance: false when this run is not sent to its owner.</summary>
-    public bool TryRoute() => !TrySkip(ref routesLeft);
+    /// <summary>False when this run is not sent to its owner.</summary>
+    public bool TryRoute()
+    {
+        int before = left;
+        if (before > 0)
+        {
+            left = before - 1;
+        }
+
+        return before == 0;
+    }
 
     /// <summary>
     /// Each run in a row that its owner leaves to the home doubles the number of runs that go there at once. A lock wait does not count,
@@ -17,27 +30,14 @@ internal sealed class DirectBackoff
     /// <param name="refusal">Null when the owner has answered.</param>
     public void NoteReply(HomeReason? refusal)
     {
-        bool isAnswered = refusal is null;
-        if (refusal != HomeReason.LockWait && routesNext is var next && (next > 0 || !isAnswered))
+        if (refusal is null && next > 0)
         {
-            (routesLeft, routesNext) = isAnswered ? (0, 0) : (next, Math.Min((next * 2) + 1, MostRoutesSkipped));
+            (left, next) = (0, 0);
         }
-    }
-
-    /// <summary>At the owner: false when this run is left to the home without a try.</summary>
-    public bool TryRun() => !TrySkip(ref runsLeft);
-
-    /// <summary>A run was too long, or its result too large.</summary>
-    public void NoteTooLong() => runsLeft = RunsSkippedWhenLong;
-
-    private static bool TrySkip(ref int left)
-    {
-        int before = left;
-        if (before > 0)
+        else if (refusal is not (null or HomeReason.LockWait))
         {
-            left = before - 1;
+            int skipped = Math.Min(next, refusal == HomeReason.TooLong ? MostSkippedWhenLong : MostSkipped);
+            (left, next) = (skipped, (skipped * 2) + 1);
         }
-
-        return before > 0;
     }
 }

@@ -75,6 +75,22 @@ public sealed class DirectLimitsTests
         }
     }
 
+    [Theory]
+    [InlineData(HomeReason.Error, new[] { 0, 1, 3, 7, 15, 15, 15, 15, 15, 15 })]
+    [InlineData(HomeReason.TooLong, new[] { 0, 1, 3, 7, 15, 31, 63, 127, 255, 255 })]
+    public void One_failure_costs_no_further_run_and_each_next_one_twice_as_many(HomeReason refusal, int[] skipped)
+    {
+        var backoff = new DirectBackoff();
+        Assert.Equal(skipped, skipped.Select(_ => SkippedAfter(refusal)));
+        Assert.Equal((0, 0), (SkippedAfter(null), SkippedAfter(refusal)));
+
+        int SkippedAfter(HomeReason? reply)
+        {
+            backoff.NoteReply(reply);
+            return Enumerable.Range(0, 1000).First(_ => backoff.TryRoute());
+        }
+    }
+
     private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
 
     private TimeSpan Wait(int milliseconds)

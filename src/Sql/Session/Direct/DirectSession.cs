@@ -311,12 +311,6 @@ internal sealed class DirectSession(
         DirectStatement statement, Datum[] parameters, IDirectTicket ticket, BlockState? block, ISessionOutput output)
     {
         CachedPlan plan = statement.Plan;
-        if (!plan.Backoff.TryRun())
-        {
-            Reason = HomeReason.TooLong;
-            return false;
-        }
-
         evaluation.NeedsHome = false;
         work.Begin(null);
         evaluation.StatementTimestamp = transaction.InBlock ? evaluation.StatementTimestamp : evaluation.TransactionTimestamp;
@@ -345,11 +339,6 @@ internal sealed class DirectSession(
         catch (Exception error) when (IsLeftToHome(error))
         {
             Reason = admission.Refusal ?? ReasonOf(error);
-            if (Reason == HomeReason.TooLong)
-            {
-                plan.Backoff.NoteTooLong();
-            }
-
             return false;
         }
         finally
