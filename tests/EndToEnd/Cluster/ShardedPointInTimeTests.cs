@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Backups and points in time of two replicasets, with real processes.</summary>
+/// <summary>Backups and points in time of several replicasets, with real processes.</summary>
 [Trait("speed", "slow")]
 public sealed class ShardedPointInTimeTests : IAsyncDisposable
 {
@@ -23,8 +23,11 @@ public sealed class ShardedPointInTimeTests : IAsyncDisposable
         string keys = cluster.Directory.Sub("keys");
         await Peer.PicodataAsync(0, "backup", "keys", keys);
         string[] read = ["--signed-by", Path.Combine(keys, "signing.pub"), "--key", Path.Combine(keys, "restore.key")];
+
+        // With two owners beside the home, these also decide transactions.
         await cluster.StartAsync(
-            ["--backup-signing-key", Path.Combine(keys, "signing.key"), "--backup-encryption-key", Path.Combine(keys, "restore.pub")]);
+            ["--backup-signing-key", Path.Combine(keys, "signing.key"), "--backup-encryption-key", Path.Combine(keys, "restore.pub")],
+            replicasets: 3);
         await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 4, accounts: 200);
         await cluster.UntilSpreadAsync("account", "ledger");
         await cluster.Home.ScalarAsync("BACKUP");

@@ -185,8 +185,19 @@ internal sealed class BankClients : IAsyncDisposable
     {
         long id = Interlocked.Increment(ref lastTransfer);
         int source = chance.Next(1, accounts + 1), target = (source + chance.Next(accounts - 1)) % accounts + 1, amount = chance.Next(1, 10);
-        await using (NpgsqlTransaction transaction = await connection.BeginTransactionAsync())
+        if (id % 3 == 0)
         {
+            // An owner coordinates this form, unless a row is at the home.
+            await ExecuteAsync(connection, $"""
+                WITH moved AS (
+                    UPDATE account SET balance = balance + CASE id WHEN {source} THEN -{amount} ELSE {amount} END
+                    WHERE id IN ({source}, {target}))
+                INSERT INTO ledger VALUES ({id}, {source}, {target}, {amount})
+                """);
+        }
+        else
+        {
+            await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync();
             await ExecuteAsync(connection, $"UPDATE account SET balance = balance - {amount} WHERE id = {source}");
             await ExecuteAsync(connection, $"UPDATE account SET balance = balance + {amount} WHERE id = {target}");
             await ExecuteAsync(connection, $"INSERT INTO ledger VALUES ({id}, {source}, {target}, {amount})");
