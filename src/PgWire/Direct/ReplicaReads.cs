@@ -20,7 +20,8 @@ internal sealed class ReplicaReads(IDirectPlaces places)
             return default;
         }
 
-        DirectOwner? replica = null;
+        (DirectOwner? replica, DirectReply reply) = (null, default);
+        DirectStatement statement;
         try
         {
             IDirectTicket? ticket = places.ReplicaRows?.Begin();
@@ -32,14 +33,20 @@ internal sealed class ReplicaReads(IDirectPlaces places)
                 return default;
             }
 
+            statement = bound.Statement;
             if (replica is not null)
             {
+                if (!statement.TryReplica())
+                {
+                    return default;
+                }
+
                 request.NoteOwner(replica);
             }
 
-            if (replica is not { IsHere: false })
+            if (replica is not { IsHere: false } && ticket is not null)
             {
-                return ticket is null ? default : await call.RunAsync(bound, ticket, CancellationToken.None).ConfigureAwait(false);
+                reply = await call.RunAsync(bound, ticket, CancellationToken.None).ConfigureAwait(false);
             }
         }
         finally
@@ -47,6 +54,12 @@ internal sealed class ReplicaReads(IDirectPlaces places)
             session.GiveBack();
         }
 
-        return await places.SendAsync(replica.Address, request, writes: false).ConfigureAwait(false);
+        if (replica is not null)
+        {
+            reply = replica.IsHere ? reply : await places.SendAsync(replica.Address, request, writes: false).ConfigureAwait(false);
+            statement.NoteReplicaReply(reply.Answer is null ? reply.Reason : null);
+        }
+
+        return reply;
     }
 }

@@ -11,6 +11,9 @@ internal sealed class DirectBackoff
 
     private int left, next;
 
+    /// <summary>The same for the plan's runs at replicas.</summary>
+    public DirectBackoff AtReplicas => field ??= new DirectBackoff();
+
     /// <summary>False when this run is not sent to its owner.</summary>
     public bool TryRoute()
     {

@@ -6,9 +6,6 @@ namespace Picodata.Storage;
 /// <summary>The transaction's part in <see cref="PreparedRecord"/>.</summary>
 public sealed unsafe partial class Transaction
 {
-    /// <summary>It has been prepared, and may have gone on since. Under the gate.</summary>
-    internal bool HasPromised { get; private set; }
-
     /// <summary>
     /// Promises to commit: writes the record, by a commit of its own, and gives its number (0 when there was nothing to write). The promise holds when that is acknowledged. From here on the transaction only
     /// holds its locks; <see cref="Rollback"/> frees them. When this throws, nothing has happened, and the transaction is to be rolled back.
@@ -42,11 +39,6 @@ public sealed unsafe partial class Transaction
             return 0;
         }
 
-        if (note.Length > engine.MaxTupleSize / 2)
-        {
-            throw new DbException(SqlStates.ProgramLimitExceeded, "the note of a prepared transaction does not fit in a row");
-        }
-
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
         var bytes = new MsgPackWriter();
         IEnumerable<RecoveredRow> record = PreparedRecord.Make(
@@ -57,8 +49,6 @@ public sealed unsafe partial class Transaction
             {
                 CheckStillValid();
             }
-
-            HasPromised = true;
 
             // The record stands for users' rows. One of deletions alone is shorter than what it frees, and must pass when memory is full.
             // The work memory that was counted for the writes covers the parts after the first.

@@ -77,6 +77,18 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="DirectBackoff.NoteReply"/>
     public void NoteReply(HomeReason? refusal) => Plan.Backoff.NoteReply(refusal);
 
+    /// <summary>False when it is not sent to a replica this time, because earlier runs there were too long.</summary>
+    public bool TryReplica() => Plan.Backoff.AtReplicas.TryRoute();
+
+    /// <summary>As <see cref="NoteReply"/>. Other refusals cost a replica little, so they do not count.</summary>
+    public void NoteReplicaReply(HomeReason? refusal)
+    {
+        if (refusal is null or HomeReason.TooLong)
+        {
+            Plan.Backoff.AtReplicas.NoteReply(refusal);
+        }
+    }
+
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
     internal static ulong ShapeOf(IPreparedStatement statement, uint definitions)
