@@ -38,7 +38,7 @@ public sealed class BadNeighboursTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    [Trait("speed", "slow")]
+    [Trait("speed", "long")]
     public Task One_client_costs_the_others_little() => RunAsync(TimeSpan.FromMinutes(1), 1, mostMilliseconds: 1000, isWarm: false);
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class BadNeighboursTests : IDisposable
             await instance.ScalarAsync($"SELECT count(*) FROM pg_stat_activity WHERE usename = '{User}' AND state = 'active'")),
         $"{running} statements run", seconds: 30);
 
-    /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The everyday run shares its machine with other tests.</param>
+    /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The short run shares its machine with other tests.</param>
     /// <param name="isWarm">
     /// The runtime compiles code that runs often a second time, and that stays in memory. A warm instance has done so before its memory
     /// is first measured, and may grow by a tenth. A cold one may double.

@@ -10,7 +10,7 @@ public sealed class QuietLogTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    [Trait("speed", "slow")]
+    [Trait("speed", "long")]
     public async Task Joins_restarts_and_partners_that_are_away_are_a_line_each()
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 3, ClusterProcesses.Apart(3));

@@ -109,7 +109,7 @@ public sealed class TraceTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("speed", "slow")]
+    [Trait("speed", "long")]
     public Task Instances_that_trace_nothing_serve_those_that_do(bool homeTraces) => BesideAsync(InstanceProcess.Program, homeTraces);
 
     [Theory]
@@ -120,7 +120,7 @@ public sealed class TraceTests : IDisposable
     public async Task Instances_of_the_first_release_serve_those_that_trace(bool homeTraces) => await BesideAsync(await ReleasedBuild.RequireAsync(), homeTraces);
 
     [Fact]
-    [Trait("speed", "slow")]
+    [Trait("speed", "long")]
     public async Task A_collector_that_hangs_holds_up_neither_statements_nor_the_stop()
     {
         string door = $"127.0.0.1:{Ports.Next()}";
