@@ -261,7 +261,7 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     /// <summary>The home has no prepared parts, so any view will do.</summary>
     ValueTask ICoordinator.OpenHereAsync(ReadScope scope, Transaction local, CancellationToken cancel) => default;
 
-    Task? ICoordinator.EndOfParts(ReadScope scope) => null;
+    Task ICoordinator.WaitForPartsAsync(ReadScope scope, CancellationToken cancel) => Task.CompletedTask;
 
     ValueTask<IMoment> ICoordinator.CutAsync(
         IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel) =>

@@ -42,8 +42,8 @@ internal interface ICoordinator
     /// <summary>Makes the local view fit for a statement that reads spread rows nowhere else.</summary>
     ValueTask OpenHereAsync(ReadScope scope, Transaction local, CancellationToken cancel);
 
-    /// <summary>Completes when the parts that are prepared here, and write a scope, have ended. Null when there is none.</summary>
-    Task? EndOfParts(ReadScope scope);
+    /// <summary>Waits until the parts that are prepared here, and write a scope, have ended. Throws unless that comes soon.</summary>
+    Task WaitForPartsAsync(ReadScope scope, CancellationToken cancel);
 
     /// <summary>Gives a moment of this replicaset and the owners that is later than the call.</summary>
     /// <param name="deciders">Further replicasets that it includes unless they are silent.</param>

@@ -201,7 +201,8 @@ internal sealed partial class ShardedTransaction
     /// Call this before a local row is locked, or read without a view. A prepared part may belong to a commit that its client has
     /// heard of. The statement must neither miss its rows nor take it for a concurrent holder, whose deleted rows it would skip.
     /// </summary>
-    private void WaitForParts(SpreadTable table, int bucket) => coordinator.EndOfParts(new ReadScope(table.SpaceId, bucket))?.Wait(cancel);
+    private void WaitForParts(SpreadTable table, int bucket) =>
+        coordinator.WaitForPartsAsync(new ReadScope(table.SpaceId, bucket), cancel).GetAwaiter().GetResult();
 
     private static DbException Unplaced(SpreadTable table, int bucket) => new(
         SqlStates.ObjectNotInPrerequisiteState, $"Failed to get replicaset from bucket {bucket}: no replicaset of tier '{table.Tier}' is filled yet",

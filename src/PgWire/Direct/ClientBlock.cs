@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -116,7 +117,7 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
         int at = here >= 0 ? here : parts.FindIndex(known => known.Part.HasWritten);
         if (at < 0)
         {
-            return Leave(commits: true);
+            return await LeaveAsync(commits: true).ConfigureAwait(false);
         }
 
         if (parts[at] is not ({ } decider, var own))
@@ -133,17 +134,31 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
 
         // a part that is prepared does not hear of this rollback: only the decider ends it
         parts.RemoveAll(known => known.Part == own || (known.Part.HasWritten && error.Length == 0));
-        Leave(commits: false);
+        await LeaveAsync(commits: false).ConfigureAwait(false);
         return error;
     }
 
-    /// <summary>Ends a block whose end cannot fail: nobody waits for the owners. Gives an empty answer.</summary>
-    public byte[] Leave(bool commits)
+    /// <summary>
+    /// Ends a block whose end cannot fail, and gives an empty answer. It waits briefly for the owners that hold row locks, so that
+    /// a later SKIP LOCKED does not skip these rows.
+    /// </summary>
+    public async ValueTask<byte[]> LeaveAsync(bool commits)
     {
+        List<Task>? freeing = null;
         foreach ((DirectOwner? owner, BlockPart part) in parts)
         {
             // the block is counted once
-            _ = owner is null ? null : direct.EndAsync(owner, EndOf(part, commits && part == parts[0].Part), writes: false).AsTask();
+            DirectRequest request = EndOf(part, commits && part == parts[0].Part);
+            Task? end = owner is null ? null : direct.EndAsync(owner, request, writes: false).AsTask();
+            if (part.HasWritten && end is { IsCompleted: false })
+            {
+                (freeing ??= []).Add(end);
+            }
+        }
+
+        if (freeing is not null)
+        {
+            await direct.Places.Time.PauseAsync(direct.Places.BlockTime, Task.WhenAll(freeing)).ConfigureAwait(false);
         }
 
         return [];

@@ -96,7 +96,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     {
         activity.Dispose();
         blockLimit?.Dispose();
-        block?.Leave(commits: false);
+        _ = block?.LeaveAsync(commits: false).AsTask();
         block = null;
     }
 
@@ -126,7 +126,9 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             return block!.TryRun(command, text.Sql) ? new DirectReply(round.AnswerOf(command)) : DirectReply.Left(HomeReason.Command);
         }
 
-        byte[]? error = command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false);
+        byte[]? error = command == BlockCommand.Commit
+            ? await block!.CommitAsync().ConfigureAwait(false)
+            : await block!.LeaveAsync(commits: false).ConfigureAwait(false);
         if (error is null)
         {
             return DirectReply.Left(HomeReason.Unavailable);

@@ -259,6 +259,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
     private void Add(PreparedPart part)
     {
         parts.Add(part.Id, part);
+        part.Holder.NoteEndElsewhere();
         reign.Questions.Watch();
     }
 

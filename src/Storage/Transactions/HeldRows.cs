@@ -25,6 +25,9 @@ internal sealed class HeldRows
 
     public int PrivateCount { get; private set; }
 
+    /// <summary>See <see cref="RemoteLocking.NoteEndElsewhere"/>.</summary>
+    public bool EndElsewhere { get; set; }
+
     /// <summary>False for a private step.</summary>
     /// <param name="before">The mode that the transaction held until this step.</param>
     public bool IsListed(int position, out LockKey key, out RowLockMode before)

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
@@ -31,6 +32,8 @@ internal static class PreparedRecord
     public static IEnumerable<RecoveredRow> Make(
         Guid transaction, IEnumerable<RecoveredRow> writes, byte[] note, bool precedesDefinitions, int maxTupleSize)
     {
+        if (note.Length > maxTupleSize / 2)
+            throw new DbException(SqlStates.ProgramLimitExceeded, "the note of a prepared transaction does not fit in a row");
         var row = new MsgPackWriter();
         int parts = 0;
         foreach (ReadOnlyMemory<byte> part in PreparedWrites.Encode(writes, Math.Min(MostBytes, maxTupleSize / 2)))

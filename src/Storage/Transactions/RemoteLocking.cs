@@ -39,16 +39,22 @@ public static class RemoteLocking
         }
     }
 
-    /// <summary>
-    /// False when only open transactions of this database are in the way of a wait. The client of a branch or of a prepared part may
-    /// hear of its end before the locks here are freed.
-    /// </summary>
+    /// <summary>Call this when another database may end the transaction, and tell its client before the locks here are freed.</summary>
+    public static void NoteEndElsewhere(this Transaction transaction)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            transaction.HeldRows.EndElsewhere = true;
+        }
+    }
+
+    /// <summary>False when all holders in the way of a wait are here, and are known to be open. A branch is not known to be.</summary>
     public static bool MayWaitForEnded(this Transaction transaction, Task wait)
     {
         lock (transaction.Engine.Gate)
         {
             Transaction[] holders = [.. transaction.Engine.Locks.BlockersOf(wait)];
-            return holders is [] || Array.Exists(holders, holder => holder.IsBranch || holder.HasPromised);
+            return holders is [] || Array.Exists(holders, holder => holder.IsBranch || holder.HeldRows.EndElsewhere);
         }
     }
 

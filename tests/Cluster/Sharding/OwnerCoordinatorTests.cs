@@ -134,15 +134,16 @@ public sealed class OwnerCoordinatorTests
 
         await OwnerOf(bank, "west").LosePowerAsync();
 
-        WriteOutcome outcome;
+        (WriteOutcome Outcome, bool MayHaveEnded) met;
         using (Transaction deleting = bank.Places["west"].Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
         {
             deleting.BeginStatement();
-            outcome = deleting.Delete(Table.SpaceId, parent).Outcome;
+            WriteResult result = deleting.Delete(Table.SpaceId, parent);
+            met = (result.Outcome, result.Wait is { } wait && deleting.MayWaitForEnded(wait));
         }
 
         goOn.SetResult();
-        Assert.Equal((true, WriteOutcome.MustWait), (await child, outcome));
+        Assert.Equal((true, (WriteOutcome.MustWait, true)), (await child, met));
     }
 
     [Fact]
@@ -250,11 +251,30 @@ public sealed class OwnerCoordinatorTests
             return default;
         });
 
-        Assert.False(await bank.Places["west"].Direct.TryCoordinateAsync(step with { Limit = TimeSpan.FromMilliseconds(100) }));
+        Assert.False(await bank.Places["west"].Direct.TryCoordinateAsync(step));
 
         bank.Calls.Passes = _ => Task.FromResult(true);
         await Poll.UntilAsync(() => bank.Places["west"].Direct.TryCoordinateAsync(step), pauseMs: 1);
         Assert.Equal([WriteOutcome.Done], outcomes.Distinct());
+    }
+
+    /// <summary>The coordinator answers its client without waiting for that part to end.</summary>
+    [Fact]
+    public async Task The_lock_of_a_joined_part_is_not_taken_for_that_of_an_open_transaction()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await BeginAtWestAsync(bank);
+        Assert.False(MayHaveEnded());
+
+        Assert.True(await block.TryCoordinateAsync("east", Insert(West[1])));
+
+        Assert.True(MayHaveEnded());
+
+        bool MayHaveEnded()
+        {
+            using Transaction other = bank.Places["west"].Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            return other.MayWaitForEnded(other.LockRow(Table.SpaceId, TestTables.Tuple(West[0])).Wait!);
+        }
     }
 
     [Fact]

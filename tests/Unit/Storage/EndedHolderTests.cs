@@ -12,7 +12,7 @@ public sealed class EndedHolderTests
     [Theory]
     [InlineData("open", false)]
     [InlineData("branch", true)]
-    [InlineData("prepared", true)]
+    [InlineData("noted", true)]
     public async Task Only_an_open_local_holder_is_known_to_be_alive(string kind, bool mayHaveEnded)
     {
         var storage = new StorageEnvironment(new Harness.Disk.ModelledDisk());
@@ -25,7 +25,10 @@ public sealed class EndedHolderTests
 
         using Transaction holder = kind == "branch" ? database.BeginBranch(IsolationLevel.ReadCommitted) : Begin(), waiter = Begin();
         TestTables.Done(holder.LockRow(Table, TestTables.Tuple(1)));
-        _ = kind == "prepared" ? holder.Promise(Guid.NewGuid(), [], always: true) : 0;
+        if (kind == "noted")
+        {
+            holder.NoteEndElsewhere();
+        }
 
         Assert.Equal(mayHaveEnded, waiter.MayWaitForEnded(waiter.LockRow(Table, TestTables.Tuple(1)).Wait!));
 

@@ -16,8 +16,11 @@ internal sealed class JoinedPart
     private bool isEntered = true;
     private bool isKept;
 
-    private JoinedPart(DirectRows rows, DirectTicket ticket, DirectBlock block, int statements) =>
+    private JoinedPart(DirectRows rows, DirectTicket ticket, DirectBlock block, int statements)
+    {
         (this.rows, this.ticket, this.block, this.statements) = (rows, ticket, block, statements);
+        Transaction.NoteEndElsewhere();
+    }
 
     public Transaction Transaction => block.Transaction;
 

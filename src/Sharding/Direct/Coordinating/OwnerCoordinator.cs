@@ -56,11 +56,24 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
         }
     }
 
-    public Task? EndOfParts(ReadScope scope) =>
+    public async Task WaitForPartsAsync(ReadScope scope, CancellationToken cancel)
+    {
+        Task? ended = reign.Buckets.Now.EndOfThoseIn(scope);
 #if PLANTED_BUGS
-        PlantedBugs.LocksOwnRowsPastParts ? null :
+        ended = PlantedBugs.LocksOwnRowsPastParts ? null : ended;
 #endif
-        reign.Buckets.Now.EndOfThoseIn(scope);
+        if (ended is null)
+        {
+            return;
+        }
+
+        await ended.WaitAsync(reign.Wire.Pause, Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        if (!ended.IsCompleted)
+        {
+            throw Refuse(HomeReason.LockWait);
+        }
+    }
 
     public async ValueTask<IMoment> CutAsync(
         IReadOnlyCollection<string> owners, IReadOnlyCollection<string> deciders, ViewUses uses, CancellationToken cancel) =>
