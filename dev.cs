@@ -246,12 +246,6 @@ Outcome TestRun(string project, string assembly, List<string> filter, string kin
     string report = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{assembly}.{kind}.xml");
     Array.ForEach(["-noColor", "-xml", report], start.ArgumentList.Add);
     filter.ForEach(start.ArgumentList.Add);
-    if (assembly == "EndToEnd" && kind != "slice")
-    {
-        // These tests start hundreds of instances that live for seconds. Optimising their warm code would take a quarter of their time.
-        (start.Environment["DOTNET_TieredPGO"], start.Environment["DOTNET_TC_CallCountThreshold"]) = ("0", "0x800");
-    }
-
     Console.WriteLine($"== {assembly}");
     using Process process = Process.Start(start)!;
     Outcome? outcome = null;
