@@ -22,8 +22,9 @@ public sealed class TopologyCommandTests : IDisposable
 
         InstanceProcess second = await cluster.StartAsync("i2");
         await SaysAsync(first, 0, "at least 2 in sync", "replication-factor", "2");
-        (_, string status, _) = await Peer.RunAsync(InstanceProcess.Program, ["status", "--peer", first.IprotoAddress]);
-        Assert.Contains(" instance default_1_2: no: the cluster would lose its majority of voters", status);
+
+        // The newcomer becomes a voter later, and that may take an election.
+        await ScenarioCluster.UntilSaysAsync(first, " instance default_1_2: no: the cluster would lose its majority of voters", "status");
         await SaysAsync(first, 1, "has no instance 'i2'; it has default_1_1, default_1_2", "switchover", "i2");
         await SaysAsync(first, 0, "default_1_2 is the primary", "switchover", "default_1_2");
         Assert.Equal("default_1_2", await ScenarioCluster.PatientlyAsync(second, "SELECT current_master_name FROM _pico_replicaset"));
