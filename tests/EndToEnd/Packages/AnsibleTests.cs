@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Packages;
 
 /// <summary>The role, over SSH against three booted machines.</summary>
+[Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
 [Trait("speed", "long")]
 public sealed class AnsibleTests : IAsyncDisposable

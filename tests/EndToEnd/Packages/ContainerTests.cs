@@ -6,6 +6,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Packages;
 
 /// <summary>Containers of the Dockerfile's image, started with the variables and arguments that the compose file and the chart give them.</summary>
+[Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
 public sealed class ContainerTests(ContainerImage image) : IClassFixture<ContainerImage>, IAsyncLifetime
 {

@@ -3,6 +3,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Packages;
 
 /// <summary>Each kind of file in <c>packaging</c> is judged by the linter of its kind. The compose file and the chart meet their schemas in <see cref="ContainerTests"/>.</summary>
+[Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
 public sealed class LinterTests : IDisposable
 {

@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Packages;
 
 /// <summary>The .deb and the .rpm from installation to removal, under a real systemd, by the commands of the manual.</summary>
+[Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
 public sealed class ServiceTests : IAsyncLifetime
 {

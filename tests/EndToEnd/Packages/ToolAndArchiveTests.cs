@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Packages;
 
 /// <summary>The packages that a user unpacks into his home, by the commands of the manual.</summary>
+[Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
 public sealed class ToolAndArchiveTests : IDisposable
 {
