@@ -36,6 +36,9 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     private volatile string idPrefix = "0.0.";
     private long number, lost, toldLost;
 
+    /// <summary>The events that are queued, and the one that is being written.</summary>
+    private long unwritten;
+
     private AuditLog(LogDestination? destination, byte[]? key, ILogger log, TimeProvider time)
     {
         chain = new AuditChain(key, log);
@@ -86,7 +89,16 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     /// <param name="moment">When it happened.</param>
     public void Tell(AuditEvent what, DateTimeOffset moment)
     {
-        if (destination is not null && !waiting.Writer.TryWrite((what, moment)) && Interlocked.Increment(ref lost) == 1)
+        if (destination is null)
+        {
+            return;
+        }
+
+        if (waiting.Writer.TryWrite((what, moment)))
+        {
+            Interlocked.Increment(ref unwritten);
+        }
+        else if (Interlocked.Increment(ref lost) == 1)
         {
             log.LogError("events for the audit log are LOST: the queue is full, with {Waiting} events waiting to be written", MostWaiting);
         }
@@ -101,7 +113,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
         }
     }
 
-    /// <summary>Writes what waits, as far as that is possible within a moment.</summary>
+    /// <summary>Writes what waits, as far as that is possible within a moment. The rest counts as lost.</summary>
     public async ValueTask DisposeAsync()
     {
         known.TrySetResult();
@@ -113,6 +125,12 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
             destination?.Dispose();
             ending.Dispose();
         }
+
+        if (Interlocked.Exchange(ref unwritten, 0) is > 0 and var left)
+        {
+            Interlocked.Add(ref lost, left);
+            log.LogError("{Count} audit events are LOST: the audit log cannot be written", left);
+        }
     }
 
     private async Task WriteAsync()
@@ -122,12 +140,10 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
         {
             if (!await WriteAsync(what, moment))
             {
-                long left = waiting.Reader.Count + 1;
-                Interlocked.Add(ref lost, left);
-                log.LogError("{Count} audit events are LOST: the audit log cannot be written", left);
                 return;
             }
 
+            Interlocked.Decrement(ref unwritten);
             if (Lost is var missing && missing > toldLost)
             {
                 var gap = new AuditEvent("audit_lost", AuditSeverity.High, "admin", $"{missing - toldLost} events were lost because the audit log could not be written");

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Server;
 using Xunit;
 
@@ -41,13 +42,18 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task A_disk_that_is_full_keeps_nobody_waiting_and_what_is_lost_is_counted()
     {
-        AuditLog audit = AuditLog.Open("/dev/full", NullLogger.Instance, TimeProvider.System);
+        var time = new ManualTime();
+        AuditLog audit = AuditLog.Open("/dev/full", NullLogger.Instance, time);
         audit.Identify(1, 1);
 
         // The disk never gets room, so a writer that waited for it would never end.
         await Task.Run(() => Enumerable.Range(0, 20_000).ToList().ForEach(_ => audit.Tell(Event("x")))).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.InRange(audit.Lost, 3_000, 4_000);
-        await audit.DisposeAsync();
+
+        // The end does not wait for a writer that hangs.
+        ValueTask ending = audit.DisposeAsync();
+        time.Advance(TimeSpan.FromSeconds(4));
+        await ending;
         Assert.Equal(20_000, audit.Lost);
     }
 
