@@ -19,12 +19,11 @@
 //    own (PoolThread).
 // 5. A malformed but framed message is an error as any other (the session is told by Fail); a broken frame is fatal.
 // 6. Notifications go out between transactions only: in front of ReadyForQuery, and while the client is waited for.
-// 7. While the session is at rest, a round of one statement may be answered by the replicaset that has its rows (HomeClient).
+// 7. While the session is at rest, a round may be answered by the replicaset that has its rows (HomeClient).
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -40,15 +39,14 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Bytes of notifications that are written before the client has to take them.</summary>
     private const int NotificationsAtATime = 64 * 1024;
 
-    private static readonly short[] TextFormat = [];
-
     private readonly SessionOutput _output = new(connection, writer, reader);
-    private readonly NameCache _names = new(session.Types);
     private bool _skipping;
-    private bool _sessionKnows;
 
     /// <summary>Nothing but Parse and Describe has come since a ReadyForQuery outside of a transaction.</summary>
     private bool _isAtRest;
+
+    /// <summary>No message has come since the last ReadyForQuery.</summary>
+    private bool _isBetweenRounds;
 
     /// <summary>Null where all statements run in the session.</summary>
     public HomeClient? Direct { get; init; }
@@ -56,7 +54,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Not null: the client is another instance, which has asked for them.</summary>
     public SessionNotes? Notes { get; init; }
 
-    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { IsSpread: true };
+    private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output);
+
+    private bool MayBeDirect => _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
 
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()
@@ -89,9 +89,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 continue;
             }
 
-            _sessionKnows = false;
-            await (_isAtRest && Direct is not null ? Direct.PrepareForAsync(type) : default).ConfigureAwait(false);
-            _isAtRest &= HomeClient.RunsNothing(type) && session.Status == TransactionStatus.Idle;
+            Messages.SessionKnows = _isBetweenRounds = false;
+            _isAtRest = _isAtRest && Direct is not null && await Direct.PrepareForAsync(type, body).ConfigureAwait(false);
             wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
             {
@@ -112,7 +111,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             catch (Exception error) when (error is not (FatalException or ClientLostException))
             {
                 // An error of Parse or Describe fails a direct block too.
-                _sessionKnows &= Direct is not { InBlock: true };
+                Messages.SessionKnows &= Direct is not { InBlock: true };
                 await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
                 Report(error, type);
             }
@@ -223,6 +222,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private void BeginRest()
     {
         _isAtRest = session.Status == TransactionStatus.Idle && reader.Remaining == 0;
+        _isBetweenRounds = true;
         if (_isAtRest)
         {
             Notes?.Write(writer, reader.Consumed);
@@ -256,19 +256,14 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>False when the next messages are still to be carried out.</summary>
     private async ValueTask<bool> TryDirectAsync()
     {
-        if (await Direct!.TryRunAsync(DirectRound.Read(reader.Unread, _names)).ConfigureAwait(false) is not var (round, answer))
+        if (await Direct!.TryRunAsync(reader.Unread).ConfigureAwait(false) is not var (length, answer))
         {
             return false;
         }
 
-        if (round.Text is not null)
-        {
-            session.CloseStatement("");
-        }
-
-        reader.Skip(round.Length);
+        reader.Skip(length);
         writer.Bytes(answer);
-        await (round.HasEnd ? ReadyAsync() : default).ConfigureAwait(false);
+        await ReadyAsync().ConfigureAwait(false);
         connection.ThrowIfEnding();
         return true;
     }
@@ -292,22 +287,6 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     {
         switch (type)
         {
-            case (byte)'Q':
-                return QueryAsync(body);
-            case (byte)'P':
-                return ParseAsync(body);
-            case (byte)'B':
-                return BindAsync(body);
-            case (byte)'D':
-                Describe(body.Span);
-                return default;
-            case (byte)'E':
-                return ExecuteAsync(body);
-            case (byte)'C':
-                Close(body.Span);
-                return default;
-            case (byte)'S':
-                return SyncAsync(body);
             case (byte)'H':
                 new MessageParser(body.Span).End();
                 return _output.FlushAsync(default);
@@ -321,142 +300,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             case (byte)'F':
                 throw new DbException(SqlStates.FeatureNotSupported, "function call messages are not supported", hint: "use SELECT");
             default:
-                throw FatalException.Protocol($"unexpected message type {type}");
+                return Messages.HandleAsync(type, body);
         }
-    }
-
-    private ValueTask QueryAsync(ReadOnlyMemory<byte> body)
-    {
-        string sql = Single(body.Span);
-        _sessionKnows = true;
-        return session.SimpleQueryAsync(sql, _output, default);
-    }
-
-    private ValueTask SyncAsync(ReadOnlyMemory<byte> body)
-    {
-        new MessageParser(body.Span).End();
-        _sessionKnows = true;
-        return session.SyncAsync(_output, default);
-    }
-
-    private ValueTask ParseAsync(ReadOnlyMemory<byte> body)
-    {
-        var message = new MessageParser(body.Span);
-        string name = _names.Get(message.CStringBytes());
-        string sql = session.Types.Encoding.Decode(message.CStringBytes());
-        uint[] oids = message.ParameterOids();
-        message.End();
-        ValueTask<IPreparedStatement> parsing = session.ParseAsync(name, sql, oids, default);
-        if (!parsing.IsCompleted)
-        {
-            return Await(parsing, sql);
-        }
-
-        CompleteParse(parsing.Result, sql);
-        return default;
-
-        async ValueTask Await(ValueTask<IPreparedStatement> pending, string text) =>
-            CompleteParse(await pending.ConfigureAwait(false), text);
-    }
-
-    private void CompleteParse(IPreparedStatement statement, string sql)
-    {
-        if (statement.Route is { } route)
-        {
-            writer.Notice(MetadataNotice.Of(sql, route));
-        }
-
-        writer.Empty((byte)'1');
-    }
-
-    private ValueTask BindAsync(ReadOnlyMemory<byte> body)
-    {
-        var message = new MessageParser(body.Span);
-        string portalName = _names.Get(message.CStringBytes());
-        string statementName = _names.Get(message.CStringBytes());
-        IPreparedStatement statement = session.GetStatement(statementName);
-        (Datum[] parameters, short[] formats) = BindMessage.Read(ref message, statement, session.Types);
-        if (formats.Length > 1 && formats.Length != (statement.Columns?.Count ?? 0))
-        {
-            throw new DbException(SqlStates.ProtocolViolation, $"bind message has {formats.Length} result formats but query has {statement.Columns?.Count ?? 0} columns");
-        }
-
-        ValueTask<IPortal> binding = session.BindAsync(portalName, statementName, parameters, formats, default);
-        if (!binding.IsCompleted)
-        {
-            return Await(binding);
-        }
-
-        _ = binding.Result;
-        writer.Empty((byte)'2');
-        return default;
-
-        async ValueTask Await(ValueTask<IPortal> pending)
-        {
-            await pending.ConfigureAwait(false);
-            writer.Empty((byte)'2');
-        }
-    }
-
-    private void Describe(ReadOnlySpan<byte> body)
-    {
-        (byte kind, string name) = KindAndName(body);
-        if (kind == (byte)'S')
-        {
-            IPreparedStatement statement = session.GetStatement(name);
-            IReadOnlyList<ResultColumn>? columns = statement.Columns;
-            writer.ParameterDescription(statement.ParameterTypes);
-            writer.RowDescription(columns, TextFormat);
-        }
-        else
-        {
-            IPortal portal = session.GetPortal(name);
-            writer.RowDescription(portal.Columns, portal.ResultFormats);
-        }
-    }
-
-    private ValueTask ExecuteAsync(ReadOnlyMemory<byte> body)
-    {
-        var message = new MessageParser(body.Span);
-        IPortal portal = session.GetPortal(_names.Get(message.CStringBytes()));
-        int maxRows = message.Int32();
-        message.End();
-        _output.BeginPortal(portal.Columns, portal.ResultFormats);
-        return session.ExecuteAsync(portal, maxRows, _output, default);
-    }
-
-    private void Close(ReadOnlySpan<byte> body)
-    {
-        (byte kind, string name) = KindAndName(body);
-        if (kind == (byte)'S')
-        {
-            session.CloseStatement(name);
-        }
-        else
-        {
-            session.ClosePortal(name);
-        }
-
-        writer.Empty((byte)'3');
-    }
-
-    private (byte Kind, string Name) KindAndName(ReadOnlySpan<byte> body)
-    {
-        var message = new MessageParser(body);
-        byte kind = message.Byte();
-        string name = _names.Get(message.CStringBytes());
-        message.End();
-        return kind is (byte)'S' or (byte)'P'
-            ? (kind, name)
-            : throw new DbException(SqlStates.ProtocolViolation, $"invalid message subtype {kind}");
-    }
-
-    private string Single(ReadOnlySpan<byte> body)
-    {
-        var message = new MessageParser(body);
-        string text = session.Types.Encoding.Decode(message.CStringBytes());
-        message.End();
-        return text;
     }
 
     /// <summary>Tells the client, and the session when the error did not come from it.</summary>
@@ -466,7 +311,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         writer.Abandon();
         _output.EndCopyIn();
         DbException told = Told(error);
-        if (!_sessionKnows)
+        if (!Messages.SessionKnows)
         {
             session.Fail();
         }

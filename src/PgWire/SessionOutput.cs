@@ -1,81 +1,26 @@
-// What a session writes, as frames; and the COPY data that it reads.
+// Sends what a session has written, and reads the COPY data for it.
 //
 // COPY FROM STDIN: after CopyInResponse only d (data), c (end), f (failed: 57014), S and H (ignored) may come. X or the end of
 // the stream loses the client; anything else is a protocol violation that ends the connection.
 using Picodata.Core;
-using Picodata.Sql;
-using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
 /// <summary>The door through which a session reaches its client. One per connection.</summary>
-internal sealed class SessionOutput(PgConnection connection, FrameWriter writer, MessageReader reader) : ISessionOutput
+internal sealed class SessionOutput(PgConnection connection, FrameWriter writer, MessageReader reader) : FrameOutput(writer)
 {
-    private static readonly ResultColumn[] NoColumns = [];
-
-    private RowEncoder? _rows;
-    private IReadOnlyList<ResultColumn> _columns = NoColumns;
-    private IReadOnlyList<short> _formats = [];
     private bool _copyingIn;
 
-    public int PendingBytes => writer.Pending;
-
-    /// <summary>The rows that follow belong to this portal. The encoder is kept while columns and formats stay the same.</summary>
-    public void BeginPortal(IReadOnlyList<ResultColumn>? columns, IReadOnlyList<short> formats)
+    public override void CopyIn(bool binary, int columnCount)
     {
-        _columns = columns ?? NoColumns;
-        _formats = formats;
-    }
-
-    public void Notice(Notice notice) => writer.Notice(notice);
-
-    public void ParameterStatus(string name, string value) => writer.ParameterStatus(name, value);
-
-    public void RowDescription(IReadOnlyList<ResultColumn> columns)
-    {
-        _columns = columns;
-        _formats = [];
-        writer.RowDescription(columns, _formats);
-    }
-
-    public void Row(ReadOnlySpan<Datum> values)
-    {
-        RowEncoder? rows = _rows;
-        if (rows is null || !ReferenceEquals(rows.Columns, _columns) || !SameFormats(rows.Formats, _formats))
-        {
-            _rows = rows = new RowEncoder(_columns, _formats, connection.Types);
-        }
-
-        rows.Write(values, writer);
-    }
-
-    public void CommandComplete(string tag) => writer.CommandComplete(tag);
-
-    public void EmptyQuery() => writer.Empty((byte)'I');
-
-    public void PortalSuspended() => writer.Empty((byte)'s');
-
-    public void CopyOut(bool binary, int columnCount) => writer.CopyResponse('H', binary, columnCount);
-
-    public void CopyData(ReadOnlySpan<byte> bytes)
-    {
-        writer.Begin((byte)'d');
-        writer.Bytes(bytes);
-        writer.End();
-    }
-
-    public void CopyDone() => writer.Empty((byte)'c');
-
-    public void CopyIn(bool binary, int columnCount)
-    {
-        writer.CopyResponse('G', binary, columnCount);
+        base.CopyIn(binary, columnCount);
         _copyingIn = true;
     }
 
     /// <summary>COPY FROM STDIN is over, however it ended.</summary>
     public void EndCopyIn() => _copyingIn = false;
 
-    public async ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel)
+    public override async ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel)
     {
         if (!_copyingIn)
         {
@@ -108,9 +53,9 @@ internal sealed class SessionOutput(PgConnection connection, FrameWriter writer,
         }
     }
 
-    public ValueTask FlushAsync(CancellationToken cancel)
+    public override ValueTask FlushAsync(CancellationToken cancel)
     {
-        ValueTask<bool> flush = writer.FlushAsync();
+        ValueTask<bool> flush = Writer.FlushAsync();
         return flush.IsCompletedSuccessfully && flush.Result ? default : Await(flush);
 
         static async ValueTask Await(ValueTask<bool> pending)
@@ -152,28 +97,5 @@ internal sealed class SessionOutput(PgConnection connection, FrameWriter writer,
             default:
                 throw FatalException.Protocol($"unexpected message type 0x{type:X2} during COPY from stdin");
         }
-    }
-
-    private static bool SameFormats(IReadOnlyList<short> left, IReadOnlyList<short> right)
-    {
-        if (ReferenceEquals(left, right))
-        {
-            return true;
-        }
-
-        if (left.Count != right.Count)
-        {
-            return false;
-        }
-
-        for (int i = 0; i < left.Count; i++)
-        {
-            if (left[i] != right[i])
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 }

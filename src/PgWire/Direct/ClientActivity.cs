@@ -37,7 +37,12 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
         Shown = new DirectActivity(sessionKey, sql, time.GetUtcNow()) { Block = shown?.Block, Replicaset = shown?.Replicaset };
     }
 
-    public void NoteOwner(DirectOwner owner) => Shown = shown!.Value with { Replicaset = owner.Replicaset };
+    /// <summary>Notes where the running round goes, also in its span.</summary>
+    public void NoteOwner(DirectOwner owner)
+    {
+        Shown = shown!.Value with { Replicaset = owner.Replicaset };
+        DirectSpans.NoteOwner(owner);
+    }
 
     /// <param name="block">The block that is open now; null for none.</param>
     public void End((Guid Id, DateTimeOffset StartedAt)? block) => Shown = shown!.Value with { EndedAt = time.GetUtcNow(), Block = block };

@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -15,7 +17,9 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
     private readonly ClientActivity activity = direct.NewActivity();
+    private readonly NameCache names = new(TypeContext.Default);
     private readonly BlockBackoff backoff = new();
+    private readonly DirectBackoff scriptBackoff = new();
     private volatile ClientBlock? block;
     private ITimer? blockLimit;
 
@@ -27,35 +31,59 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
 
     public DirectDraws Draws { get; } = new();
 
+    /// <summary>Null while the session knows the unnamed statement.</summary>
+    public UnnamedStatement? Unnamed { get; private set; }
+
     public bool InBlock => block is not null;
 
     /// <summary>True when the open block has to be handed over.</summary>
-    public bool IsDue => block?.TimeLeft is { Ticks: <= 0 };
+    public bool IsDue => block?.TimeLeft(direct.Places) is { Ticks: <= 0 };
 
-    /// <inheritdoc cref="ClientBlock.HasOwnPath"/>
-    public bool HasOwnPath => block?.HasOwnPath == true;
+    /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
+    public bool HasUrgentNews => failed is not null || block?.HasOwnPath == true;
 
     private TimeProvider Time => direct.Places.Time;
 
-    /// <summary>The answer lacks ReadyForQuery. Without an answer, the caller takes the news, and the session runs the round.</summary>
-    public async ValueTask<DirectReply> RunAsync(DirectRound round, DirectText text, RestingSession session)
+    /// <summary>The round at the beginning of the client's bytes. Null when the session has to get these.</summary>
+    /// <param name="find">Gives a prepared statement of the session that another one may run.</param>
+    public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, DirectText?> find)
     {
-        long began = Time.GetTimestamp();
-        activity.Begin(session.Key, text.Sql);
-        Activity? span = spans?.Begin(round, text, session.ProcessId);
+        // An unnamed statement of a direct round is bound in a later one only if its client was told its types.
+        DirectRound? round = DirectRound.Read(buffer, names, name =>
+            name.Length > 0 || Unnamed is not { Text: var own } ? find(name) : own is { Shape: not 0 } ? own : null);
+        return round is null || (round.Parsed is not null && block?.HasOwnPath == true)
+            || (round.OnlyDescribes && DirectSessions.InvalidatesStatements(session.Profile))
+            ? null
+            : round;
+    }
+
+    /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
+    public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
+    {
+        (long began, string text) = (Time.GetTimestamp(), round.Steps[^1].Text.Sql);
+        activity.Begin(session.Key, text);
+        Activity? span = spans?.Begin(round, session.ProcessId);
         if (span is not null)
         {
             Traces.Current = span;
         }
 
-        DirectReply reply = await ((round.CommandOf(text), block) switch
+        var request = new DirectRequest(session.Profile, round.Messages, block?.State)
         {
-            ({ } command, null) => new(Begin(round, command, text, session)),
-            ({ } command, _) => RunInBlockAsync(round, command, text),
-            _ when !round.HasEnd => new(DirectReply.Left(HomeReason.Command)),
-            (_, { } open) => open.RunAsync(round.RequestOf(session.Profile, text, activity), Draws),
-            _ => direct.RunAsync(round.RequestOf(session.Profile, text, activity), Draws, block: null),
-        }).ConfigureAwait(false);
+            Prepared = round.Prepared,
+            OnlyDescribes = round.OnlyDescribes,
+        };
+        RoundRoute route = await direct.Router.FindAsync(round, request, Draws, scriptBackoff).ConfigureAwait(false);
+        DirectReply reply = await FollowAsync(route, session).ConfigureAwait(false);
+        if (reply is { Block: { } open, End: BlockEnd.None })
+        {
+            NoteStep(session.Profile, open, text);
+        }
+        else if (reply.Block is not null)
+        {
+            reply = await EndBlockAsync(session.Profile, reply).ConfigureAwait(false);
+        }
+
         spans?.End(round, span, reply);
 
         // Outside of a block a description is no transaction, so it is not counted.
@@ -63,17 +91,30 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         if (failed is null)
         {
             Draws.TakePending();
-            activity.End(block?.Name);
+            Unnamed = UnnamedStatement.After(round, reply) ?? Unnamed;
+            activity.End(block is { State: var state } ? (state.Id, state.StartedAt) : null);
         }
 
-        return reply;
+        return reply.Answer;
+    }
+
+    /// <summary>Call this before the session gets a message. It need not prepare a statement that the message replaces.</summary>
+    public void NoteNext(byte type, ReadOnlySpan<byte> body) =>
+        Unnamed = Unnamed is not null && UnnamedStatement.IsEndedBy(type, body) ? UnnamedStatement.None : Unnamed;
+
+    /// <summary>Returns <see cref="Unnamed"/>, which the caller tells the session.</summary>
+    public UnnamedStatement? TakeUnnamed()
+    {
+        (UnnamedStatement? taken, Unnamed) = (Unnamed, null);
+        return taken;
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
     /// <param name="reason">Why the session continues, unless a round has failed. Null when that is no transaction.</param>
     public SessionNews? TakeNews(HomeReason? reason)
     {
-        (BlockState? state, TimeSpan attempt) = (block?.State, failed is var (_, at) ? Time.GetElapsedTime(at) : default);
+        BlockState? state = block is { } open ? open.State with { LastText = open.LastText } : null;
+        TimeSpan attempt = failed is var (_, at) ? Time.GetElapsedTime(at) : default;
         if ((failed is null ? reason : failed.Value.Reason) is { } counted)
         {
             direct.Counters.Count(counted);
@@ -82,9 +123,9 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         // Blocks at the home would hold a busy row for longer.
         backoff.NoteHandOver(failed?.Reason == HomeReason.LockWait ? 0 : state?.Parts.Sum(part => part.Statements) ?? 0);
         string lastText = activity.Shown is { EndedAt: not null } last ? last.Query : "";
-        SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt && lastText.Length == 0
+        SessionNews? news = state is null && Unnamed is null && Draws.IsEmpty && attempt < ShortestAttempt && lastText.Length == 0
             ? null
-            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state) { LastText = lastText };
+            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state) { Unnamed = TakeUnnamed(), LastText = lastText };
         Draws.Clear();
         activity.Clear();
         (block, failed) = (null, null);
@@ -96,53 +137,103 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     {
         activity.Dispose();
         blockLimit?.Dispose();
-        _ = block?.LeaveAsync(commits: false).AsTask();
+        if (block is { } open)
+        {
+            _ = new BlockEnding(direct, open.Profile, open.State, activity).LeaveAsync(open.State.Parts).AsTask();
+        }
+
         block = null;
     }
 
-    private DirectReply Begin(DirectRound round, BlockCommand command, DirectText text, RestingSession session)
+    /// <summary>Sends a round along its route, unless earlier ones have failed there.</summary>
+    private async ValueTask<DirectReply> FollowAsync(RoundRoute route, RestingSession session)
     {
-        if (command.Verb != BlockVerb.Begin || !session.HasBlocks)
+        DirectReply reply;
+        if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
         {
-            return DirectReply.Left(session.HasBlocks ? HomeReason.Command : HomeReason.Session);
+            activity.NoteOwner(replica);
+            reply = await direct.RunAsync(replica, route.Request with { MayBeStale = true }).ConfigureAwait(false);
+            if (reply.Refusal is null or HomeReason.TooLong)
+            {
+                // Other refusals cost a replica little, so they do not count.
+                atReplicas.NoteReply(reply.Refusal);
+            }
+
+            if (reply.Answer is not null)
+            {
+                return reply;
+            }
         }
 
-        if (!backoff.TryBegin())
+        bool begins = route.BeginsBlock && !InBlock;
+        HomeReason? refusal = begins && !session.HasBlocks ? HomeReason.Session
+            : route.Refusal is not null ? route.Refusal
+            : (begins && !backoff.TryBegin()) || (route.Request.Drawn is null && route.Backoff?.TryRoute() == false) ? HomeReason.Repeated
+            : null;
+        if (refusal is { } reason)
         {
-            return DirectReply.Left(HomeReason.Repeated);
+            return DirectReply.Left(reason);
         }
 
-        var state = new BlockState(Guid.NewGuid(), Time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql };
-        block = new ClientBlock(direct, session.Profile, state);
-        blockLimit ??= Time.CreateTimer(_ => CheckBlock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
-        return new DirectReply(round.AnswerOf(command));
+        if (route.Owner is not null)
+        {
+            activity.NoteOwner(route.Owner);
+        }
+
+        reply = await direct.RunAsync(route.Owner, route.Request).ConfigureAwait(false);
+        route.Backoff?.NoteReply(reply.Refusal);
+        Draws.Pending.AddRange(reply.Drawn);
+        return reply;
     }
 
-    private async ValueTask<DirectReply> RunInBlockAsync(DirectRound round, BlockCommand command, DirectText text)
+    private void NoteStep(byte[] profile, BlockState state, string text)
     {
-        if (command.Verb is not (BlockVerb.Commit or BlockVerb.Rollback) || !round.HasEnd)
+        (ClientBlock? before, long now) = (block, Time.GetTimestamp());
+        block = new ClientBlock(profile, state, text, before?.BegunAt ?? now, now);
+        if (before is null)
         {
-            return block!.TryRun(command, text.Sql) ? new DirectReply(round.AnswerOf(command)) : DirectReply.Left(HomeReason.Command);
+            blockLimit ??= Time.CreateTimer(_ => CheckBlock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
         }
+    }
 
-        byte[]? error = command == BlockCommand.Commit
-            ? await block!.CommitAsync().ConfigureAwait(false)
-            : await block!.LeaveAsync(commits: false).ConfigureAwait(false);
-        if (error is null)
+    /// <summary>Carries out the COMMIT or ROLLBACK of a round. Returns the reply that the client gets.</summary>
+    private async ValueTask<DirectReply> EndBlockAsync(byte[] profile, DirectReply reply)
+    {
+        var ending = new BlockEnding(direct, profile, reply.Block!, activity);
+        byte[]? error = [];
+        if (reply.End == BlockEnd.Rollback)
         {
+            await ending.LeaveAsync(reply.Block!.Parts).ConfigureAwait(false);
+        }
+        else if ((error = await ending.CommitAsync().ConfigureAwait(false)) is null)
+        {
+            // The home repeats the round. It takes the round back at the parts that it adopts, and does not hear of the new ones.
+            await ending.LeaveAsync(reply.Block!.Parts.Skip(block?.State.Parts.Count ?? 0)).ConfigureAwait(false);
             return DirectReply.Left(HomeReason.Unavailable);
         }
 
         block = null;
         backoff.NoteGain();
-        return new DirectReply(round.AnswerOf(command, error));
+        return error.Length == 0 ? reply : new DirectReply([.. BeforeCommit(reply.Answer), .. error]);
+    }
+
+    /// <summary>The part of an answer before the CommandComplete of its COMMIT.</summary>
+    private static ReadOnlySpan<byte> BeforeCommit(ReadOnlyMemory<byte> answer)
+    {
+        (ReadOnlyMemory<byte> rest, int length) = (answer, 0);
+        while (DirectRound.Take(ref rest) is var (type, body) && !(type == (byte)'C' && body.Span.SequenceEqual("COMMIT\0"u8)))
+        {
+            length = answer.Length - rest.Length;
+        }
+
+        return answer.Span[..length];
     }
 
     /// <summary>The timer is not stopped at the end of a block. A client that keeps beginning blocks keeps putting it off.</summary>
     private void CheckBlock()
     {
-        if (block?.TimeLeft is not { } left)
+        if (block?.TimeLeft(direct.Places) is not { } left)
         {
             return;
         }

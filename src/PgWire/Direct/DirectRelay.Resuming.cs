@@ -26,11 +26,7 @@ internal sealed partial class DirectRelay
         }
 
         await stepping.WaitAsync(CancellationToken.None).ConfigureAwait(false);
-        if (unnamed is not null)
-        {
-            next.Messages.Statements.Remove("");
-        }
-
+        ForgetReplaced(next);
         (home, resuming) = (next, null);
         stepping.Release();
         resumed.SetResult();

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -18,17 +17,12 @@ namespace Picodata.PgWire;
 internal sealed partial class DirectRelay(
     PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, TracedRelay? traced, DirectSpans? spans)
 {
-    private static readonly byte[] ParseComplete = [(byte)'1', 0, 0, 0, 4];
     private static readonly byte[] Ready = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.Idle];
     private static readonly byte[] ReadyInBlock = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.InTransaction];
 
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
-    private readonly NameCache names = new(TypeContext.Default);
     private readonly DirectClient client = new(direct, spans);
     private volatile HomeLine home = new(upstream, toClient);
-
-    /// <summary>Null while the session knows the unnamed statement.</summary>
-    private UnnamedStatement? unnamed;
 
     /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
     public bool MayEndWithError => home.Messages.MayEndWithError;
@@ -112,28 +106,19 @@ internal sealed partial class DirectRelay(
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
-        DirectRound round;
+        int length;
         byte[] answer, ready;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || DirectRound.Read(buffer, names) is not { } read
-                || TextOf(round = read, session.Profile) is not { } text
-                || await client.RunAsync(round, text, session).ConfigureAwait(false) is not { Answer: not null } reply)
+            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || client.Read(buffer, session, home.Find) is not { } round
+                || await client.RunAsync(round, session).ConfigureAwait(false) is not { } given)
             {
                 return 0;
             }
 
-            if (round.Text is not null)
-            {
-                home.Messages.Statements.Remove("");
-                unnamed = !round.HasParse ? UnnamedStatement.None
-                    : round.OnlyDescribes ? new UnnamedStatement(text with { Shape = reply.Shape }, reply.Answer)
-                    : new UnnamedStatement(text, []);
-            }
-
-            answer = reply.Answer;
-            ready = !round.HasEnd ? [] : client.InBlock ? ReadyInBlock : Ready;
+            (length, answer, ready) = (round.Messages.Length, given, client.InBlock ? ReadyInBlock : Ready);
+            ForgetReplaced(home);
         }
         finally
         {
@@ -141,23 +126,21 @@ internal sealed partial class DirectRelay(
         }
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
-        toClient.Write(round.HasParse ? ParseComplete : []);
         toClient.Write(answer);
         toClient.Write(ready);
-        await (round.HasEnd ? toClient.FlushAsync(cancel) : default).ConfigureAwait(false);
+        await toClient.FlushAsync(cancel).ConfigureAwait(false);
         turn.Release();
-        return round.Length;
+        return length;
     }
 
-    /// <summary>Null when the session has to get the round. A statement is bound here only if its client was told its types.</summary>
-    private DirectText? TextOf(DirectRound round, byte[] profile) => round switch
+    /// <summary>A session's unnamed statement is out of date once a direct round has replaced it.</summary>
+    private void ForgetReplaced(HomeLine line)
     {
-        { HasParse: true } when DirectSessions.SendsMetadata(profile) || client.HasOwnPath => null,
-        { OnlyDescribes: true } when DirectSessions.InvalidatesStatements(profile) => null,
-        { Text: { } text } => text,
-        { StatementName: "" } when unnamed?.Text is { Shape: not 0 } described => described,
-        _ => home.Messages.Statements.GetValueOrDefault(round.StatementName)?.Direct,
-    };
+        if (client.Unnamed is not null)
+        {
+            line.Messages.Statements.Remove("");
+        }
+    }
 
     private async Task HandOverOldAsync()
     {
@@ -191,11 +174,11 @@ internal sealed partial class DirectRelay(
 
         try
         {
-            HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..] ? null
+            HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [var first, ..] || !DirectRound.MayBegin(first) ? null
                 : home.Rest?.Profile is null ? HomeReason.Session
                 : HomeReason.Command;
             long taken = buffer.Length;
-            bool endsUnnamed = EndsUnnamed(buffer.FirstSpan);
+            ReadOnlySequence<byte> given = buffer;
             if (traced is not null)
             {
                 var marked = new ArrayBufferWriter<byte>();
@@ -203,10 +186,9 @@ internal sealed partial class DirectRelay(
                 buffer = new ReadOnlySequence<byte>(marked.WrittenMemory);
             }
 
-            if (taken > 0 && endsUnnamed && unnamed is not null)
+            if (taken > 0 && given.FirstSpan is [var type, _, _, _, _, .. var body])
             {
-                // The session need not prepare a statement that these bytes replace.
-                unnamed = UnnamedStatement.None;
+                client.NoteNext(type, body);
             }
 
             foreach (ReadOnlyMemory<byte> piece in buffer)
@@ -228,15 +210,9 @@ internal sealed partial class DirectRelay(
     {
         if (home.Rest is { } rest)
         {
-            SessionNews? news = client.TakeNews(reason);
-            news = unnamed is null ? news : (news ?? SessionNews.None) with { Unnamed = unnamed };
-            bytes = news is null ? bytes : (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span];
-            unnamed = null;
+            bytes = client.TakeNews(reason) is { } news ? (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span] : bytes;
         }
 
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }
-
-    /// <summary>True for messages that put an end to the unnamed statement themselves.</summary>
-    private static bool EndsUnnamed(ReadOnlySpan<byte> next) => next is [(byte)'Q' or (byte)'X', ..] or [(byte)'P', _, _, _, _, 0, ..];
 }

@@ -5,45 +5,49 @@ using Picodata.Sql;
 
 namespace Picodata.PgWire;
 
+/// <summary>One statement of a round.</summary>
+/// <param name="Name">Of the prepared statement; empty for the unnamed one, and for a Query.</param>
+/// <param name="Binding">The Bind message after its two names; empty when there is none.</param>
+/// <param name="IsParsed">A Parse of this round has come just before.</param>
+internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnlyMemory<byte> Binding = default, bool IsParsed = false);
+
 /// <summary>
-/// A client's messages that make one statement: a Query; or Bind, Execute and Sync of the unnamed portal, perhaps with Parse of the
-/// unnamed statement in front and Describe between. Some drivers send BEGIN without a Sync. Others first ask for the
-/// unnamed statement's types, in a round of Parse, Describe and Sync. Its memory is the caller's.
+/// A client's messages up to the next one that gets ReadyForQuery: a Query, or those of the extended protocol with their Sync.
+/// Its memory is the caller's.
 /// </summary>
-internal readonly struct DirectRound
+internal sealed class DirectRound
 {
     /// <summary>Bytes. A longer round goes to the home.</summary>
     private const int Longest = 16 * 1024;
 
     private const int HeadBytes = 5;
 
-    /// <summary>Bytes of all its messages.</summary>
-    public int Length { get; private init; }
+    private List<(string Name, DirectText Text)>? prepared;
 
-    /// <summary>False when other messages follow in place of its Sync.</summary>
-    public bool HasEnd { get; private init; }
+    public ReadOnlyMemory<byte> Messages { get; private set; }
 
-    public bool HasParse => Text?.ParameterOids is not null;
+    /// <summary>Never empty.</summary>
+    public List<RoundStep> Steps { get; } = new(1);
 
-    /// <summary>True when it asks for the statement's types, and runs nothing.</summary>
-    public bool OnlyDescribes { get; private init; }
+    /// <summary>The statements that it names, and that were prepared before it.</summary>
+    public IReadOnlyList<(string Name, DirectText Text)> Prepared => (IReadOnlyList<(string, DirectText)>?)prepared ?? [];
 
-    /// <summary>The text that came with it; null when it binds a statement that was prepared before.</summary>
-    public DirectText? Text { get; private init; }
+    /// <summary>Its last Parse, which is one of the unnamed statement; null when it has none.</summary>
+    public DirectText? Parsed { get; private set; }
 
-    /// <summary>Of the prepared statement.</summary>
-    public string StatementName { get; private init; }
+    public bool IsQuery => Steps[0].Text.ParameterOids is null;
 
-    private ReadOnlyMemory<byte> Binding { get; init; }
+    /// <summary>True when it asks for the unnamed statement's types, and runs nothing. Some drivers bind it in a second round.</summary>
+    public bool OnlyDescribes { get; private set; }
 
-    private bool Describes { get; init; }
-
-    private bool IsLimited { get; init; }
-
-    /// <summary>The round at the beginning of these bytes; null when something else is there, or not all of it yet.</summary>
-    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, NameCache names)
+    /// <summary>
+    /// The round at the beginning of these bytes. Null when not all of it is there yet, and when only the client's session can run it,
+    /// because it changes a named statement, or uses one that is not known here.
+    /// </summary>
+    /// <param name="find">Gives a prepared statement that another session may run.</param>
+    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, NameCache names, Func<string, DirectText?> find)
     {
-        if (buffer.IsEmpty || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..])
+        if (buffer.IsEmpty || !MayBegin(buffer.FirstSpan[0]))
         {
             return null;
         }
@@ -51,109 +55,110 @@ internal readonly struct DirectRound
         ReadOnlySequence<byte> start = buffer.Slice(0, Math.Min(buffer.Length, Longest));
         try
         {
-            return Read(start.IsSingleSegment ? start.First : start.ToArray(), names);
+            var round = new DirectRound();
+            return round.TryRead(start.IsSingleSegment ? start.First : start.ToArray(), names, find) ? round : null;
         }
         catch (DbException)
         {
-            return null; // the session tells what is wrong
+            return null; // The session will raise the error.
         }
     }
 
-    public DirectRequest RequestOf(byte[] profile, DirectText text, ClientActivity activity) =>
-        new(profile, text, Binding, Describes, IsLimited) { OnlyDescribes = OnlyDescribes, Activity = activity };
+    /// <summary>True for the types of messages with which a direct round can begin.</summary>
+    public static bool MayBegin(byte type) => type is (byte)'Q' or (byte)'P' or (byte)'B';
 
-    /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
-    public BlockCommand? CommandOf(DirectText text) =>
-        text.ParameterOids is null || (text.ParameterOids is [] && Binding.Span is [0, 0, 0, 0, 0, 0] or [0, 0, 0, 0, 0, 1, 0, 0 or 1]) ? BlockCommand.Of(text.Sql) : null;
-
-    /// <summary>The answer to a command without rows, as <see cref="DirectStatements"/> gives answers.</summary>
-    /// <param name="error">An ErrorResponse in place of its completion; empty for none.</param>
-    public byte[] AnswerOf(BlockCommand command, ReadOnlySpan<byte> error = default)
+    /// <summary>Takes the first message; null unless it is whole.</summary>
+    public static (byte Type, ReadOnlyMemory<byte> Body)? Take(ref ReadOnlyMemory<byte> rest)
     {
-        using var writer = new FrameWriter();
-        if (!Binding.IsEmpty)
-        {
-            writer.Empty((byte)'2');
-        }
-
-        if (Describes)
-        {
-            writer.Empty((byte)'n');
-        }
-
-        writer.Bytes(error);
-        if (error.IsEmpty)
-        {
-            writer.CommandComplete(command.Tag);
-        }
-
-        return writer.Written.ToArray();
-    }
-
-    private static DirectRound? Read(ReadOnlyMemory<byte> all, NameCache names)
-    {
-        ReadOnlyMemory<byte> rest = all;
-        if (Take(ref rest, 'Q') is { } query)
-        {
-            var message = new MessageParser(query.Span);
-            string sql = message.CString();
-            message.End();
-            return new DirectRound { Length = all.Length - rest.Length, HasEnd = true, Text = new DirectText(sql, null), StatementName = "" };
-        }
-
-        ReadOnlyMemory<byte>? parse = Take(ref rest, 'P'), bind = Take(ref rest, 'B'), describe = Take(ref rest, 'D'), execute = Take(ref rest, 'E');
-        if (parse is { Span: [0, ..] } && (bind, execute) is (null, null) && describe is { Span: [(byte)'S', 0] })
-        {
-            return Take(ref rest, 'S') is not { IsEmpty: true } ? null : new DirectRound
-            {
-                Length = all.Length - rest.Length,
-                HasEnd = true,
-                Text = TextOf(parse.Value.Span[1..]),
-                StatementName = "",
-                OnlyDescribes = true,
-            };
-        }
-
-        bool hasEnd = rest.Span is not [(byte)'P' or (byte)'B', ..];
-        if ((hasEnd && Take(ref rest, 'S') is not { IsEmpty: true }) || bind is not { Span: [0, ..] } || execute is not { Span: [0, _, _, _, _] }
-            || describe is not (null or { Span: [(byte)'P', 0] }) || (parse is not null && (parse is not { Span: [0, ..] } || bind is not { Span: [0, 0, ..] })))
-        {
-            return null;
-        }
-
-        ReadOnlySpan<byte> name = new MessageParser(bind.Value.Span[1..]).CStringBytes();
-        return new DirectRound
-        {
-            Length = all.Length - rest.Length,
-            HasEnd = hasEnd,
-            Text = parse is null ? null : TextOf(parse.Value.Span[1..]),
-            StatementName = names.Get(name),
-            Binding = bind.Value[(name.Length + 2)..],
-            Describes = describe is not null,
-            IsLimited = BinaryPrimitives.ReadInt32BigEndian(execute.Value.Span[1..]) > 0,
-        };
-    }
-
-    /// <summary>The body of the first message, when that is whole and of this type.</summary>
-    private static ReadOnlyMemory<byte>? Take(ref ReadOnlyMemory<byte> rest, char type)
-    {
-        int length = rest.Length >= HeadBytes && rest.Span[0] == type ? BinaryPrimitives.ReadInt32BigEndian(rest.Span[1..]) : 0;
+        int length = rest.Length >= HeadBytes ? BinaryPrimitives.ReadInt32BigEndian(rest.Span[1..]) : 0;
         if (length < HeadBytes - 1 || length >= rest.Length)
         {
             return null;
         }
 
-        ReadOnlyMemory<byte> body = rest[HeadBytes..(length + 1)];
+        (byte type, ReadOnlyMemory<byte> body) = (rest.Span[0], rest[HeadBytes..(length + 1)]);
         rest = rest[(length + 1)..];
-        return body;
+        return (type, body);
     }
 
-    private static DirectText TextOf(ReadOnlySpan<byte> parse)
+    private bool TryRead(ReadOnlyMemory<byte> all, NameCache names, Func<string, DirectText?> find)
     {
-        var message = new MessageParser(parse);
-        string sql = message.CString();
-        uint[] oids = message.ParameterOids();
-        message.End();
-        return new DirectText(sql, oids);
+        bool describes = false;
+        for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body);)
+        {
+            var message = new MessageParser(body.Span);
+            Messages = all[..^rest.Length];
+            switch ((char)type)
+            {
+                case 'Q' when Steps.Count == 0:
+                    Steps.Add(new RoundStep("", new DirectText(message.CString(), null)));
+                    return true;
+                case 'P' when message.Byte() == 0:
+                    Steps.Add(new RoundStep("", Parsed = new DirectText(message.CString(), message.ParameterOids()), IsParsed: true));
+                    continue;
+                case 'B':
+                    message.CStringBytes();
+                    if (!TryBind(names.Get(message.CStringBytes()), body[^message.Rest().Length..], find))
+                    {
+                        return false;
+                    }
+
+                    continue;
+                case 'D' when message.Byte() != (byte)'S' || (describes = TextOf(names.Get(message.CStringBytes()), find) is not null):
+                case 'E':
+                    continue;
+                case 'S':
+                    OnlyDescribes = describes && prepared is null && Steps is [{ Binding.IsEmpty: true }];
+                    return OnlyDescribes || (Steps.Count > 0 && Steps.TrueForAll(step => !step.Binding.IsEmpty));
+                default:
+                    return false;
+            }
+        }
+
+        return false;
+    }
+
+    private bool TryBind(string name, ReadOnlyMemory<byte> binding, Func<string, DirectText?> find)
+    {
+        if (binding.IsEmpty || TextOf(name, find) is not { } text)
+        {
+            return false;
+        }
+
+        if (name.Length == 0 && Steps is [.., { Binding.IsEmpty: true } parsed])
+        {
+            Steps[^1] = parsed with { Binding = binding };
+        }
+        else
+        {
+            Steps.Add(new RoundStep(name, text, binding));
+        }
+
+        return true;
+    }
+
+    /// <summary>The statement that a name means at this point of the round.</summary>
+    private DirectText? TextOf(string name, Func<string, DirectText?> find)
+    {
+        if (name.Length == 0 && Parsed is not null)
+        {
+            return Parsed;
+        }
+
+        for (int i = 0; i < prepared?.Count; i++)
+        {
+            if (prepared[i].Name == name)
+            {
+                return prepared[i].Text;
+            }
+        }
+
+        DirectText? text = find(name);
+        if (text is not null)
+        {
+            (prepared ??= new(1)).Add((name, text));
+        }
+
+        return text;
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -25,24 +26,37 @@ internal sealed class HomeClient : IDisposable
     /// <summary>False while no statement can be direct.</summary>
     public bool IsSpread => direct.Places.IsSpread;
 
-    /// <summary>Returns the next round with its answer; null when the session has to run it.</summary>
-    public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(DirectRound? next) =>
-        next is { } round && !client.IsDue && session.DirectProfile is { } profile
-        && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
+    /// <summary>
+    /// Returns the length of the next round, and its answer. Null when the session has to run it, which costs least for a description.
+    /// </summary>
+    public async ValueTask<(int Length, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread) =>
+        !client.IsDue && session.DirectProfile is { } profile
         && new RestingSession(profile, HasBlocks: session.NotificationsArrive is null, session.DirectKey, session.ProcessId) is var resting
-        && await client.RunAsync(round, text, resting).ConfigureAwait(false) is { Answer: { } answer }
-            ? (round, answer)
+        && client.Read(unread, resting, Find) is { OnlyDescribes: false } round
+        && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
+            ? (round.Messages.Length, answer)
             : null;
 
-    /// <summary>True for the messages that prepare and describe a statement. They leave the session at rest.</summary>
-    public static bool RunsNothing(byte type) => type is (byte)'P' or (byte)'D' or (byte)'S';
+    /// <summary>
+    /// Call this before the resting session gets a message. Returns true when it stays at rest, and the block stays direct. That is
+    /// usual for the messages that prepare and describe a statement.
+    /// </summary>
+    public async ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body)
+    {
+        client.NoteNext(type, body.Span);
+        if (type is (byte)'P' or (byte)'D' or (byte)'S' && !client.HasUrgentNews)
+        {
+            await (client.TakeUnnamed()?.TellAsync(session) ?? default).ConfigureAwait(false);
+            return true;
+        }
 
-    /// <summary>Call this before the resting session gets a message. One that runs nothing needs only a block's own path.</summary>
-    public ValueTask PrepareForAsync(byte type) => RunsNothing(type) && !client.HasOwnPath ? default : TellAsync(
-        type is not ((byte)'Q' or (byte)'B') || !IsSpread ? null
-        : client.IsDue ? HomeReason.Idle
-        : session.DirectProfile is null ? HomeReason.Session
-        : HomeReason.Command);
+        await TellAsync(
+            type is not ((byte)'Q' or (byte)'B') || !IsSpread ? null
+            : client.IsDue ? HomeReason.Idle
+            : session.DirectProfile is null ? HomeReason.Session
+            : HomeReason.Command).ConfigureAwait(false);
+        return false;
+    }
 
     /// <summary>Gives the session what it has missed, and the open block.</summary>
     public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
@@ -69,4 +83,6 @@ internal sealed class HomeClient : IDisposable
     }
 
     public void Dispose() => client.Dispose();
+
+    private DirectText? Find(string name) => session.TextOf(name)?.Direct;
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Picodata.Core;
+using Picodata.Sql;
 
 namespace Picodata.PgWire;
 
@@ -64,6 +65,9 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
 
         return null;
     }
+
+    /// <summary>A prepared statement of the session that another one may run; null when there is none.</summary>
+    public DirectText? Find(string name) => Messages.Statements.GetValueOrDefault(name)?.Direct;
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {

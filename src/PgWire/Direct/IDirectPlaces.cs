@@ -45,9 +45,9 @@ public interface IDirectPlaces
 
     /// <summary>
     /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>).
-    /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that commits writes.
+    /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that may commit writes.
     /// </summary>
-    ValueTask<DirectReply> SendAsync(string address, DirectRequest request, bool writes);
+    ValueTask<DirectReply> SendAsync(string address, DirectRequest request);
 }
 
 /// <summary>The primary of another replicaset than the home, or for a read any replica.</summary>

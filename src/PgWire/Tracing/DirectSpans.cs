@@ -18,9 +18,9 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
     /// <summary>Marks the current span as failed if the answer is an ErrorResponse. Returns the reply.</summary>
     public static DirectReply NoteError(DirectReply reply)
     {
-        if (reply.Answer is [(byte)'E', ..] error && Traces.Current is { } span)
+        if (reply.IsError && Traces.Current is { } span)
         {
-            var fields = new MessageParser(error.AsSpan(HomeMessages.HeadBytes));
+            var fields = new MessageParser(reply.Answer.AsSpan(HomeMessages.HeadBytes));
             while (fields.Byte() != (byte)'C')
             {
                 fields.CStringBytes();
@@ -32,13 +32,21 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
         return reply;
     }
 
-    /// <summary>Returns null when the round is not traced.</summary>
-    public Activity? Begin(DirectRound round, DirectText text, int processId)
+    /// <summary>A round has one span, which is named after its last statement. Returns null when the round is not traced.</summary>
+    public Activity? Begin(DirectRound round, int processId)
     {
         choice.ForgetRepetition();
-        if (round.HasParse)
+        foreach (RoundStep step in round.Steps)
         {
-            choice.Parsed("", text.Sql);
+            if (step.IsParsed)
+            {
+                choice.Parsed("", step.Text.Sql);
+            }
+
+            if (!step.Binding.IsEmpty)
+            {
+                choice.Bound(step.Name);
+            }
         }
 
         if (round.OnlyDescribes)
@@ -46,13 +54,10 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
             return null;
         }
 
-        if (text.ParameterOids is not null)
-        {
-            choice.Bound(round.StatementName);
-        }
-
-        parent = text.ParameterOids is null ? choice.OfQuery(text.Sql) : choice.OfExecute();
-        return StatementSpan.Begin(parent, text.Sql, database, processId);
+        string sql = round.Steps[^1].Text.Sql;
+        parent = round.IsQuery ? choice.OfQuery(sql) : choice.OfExecute();
+        return StatementSpan.Begin(parent, sql, database, processId)
+            ?.SetTag("db.operation.batch.size", round.Steps.Count > 1 ? round.Steps.Count : null);
     }
 
     /// <summary>

@@ -34,7 +34,6 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public PeerOwners Others { get; }
 
-    /// <summary>This one, as maps name it.</summary>
     public string Replicaset => peers.Replicaset;
 
     /// <summary>False when the renewal is so late that the lease may run out under a new block.</summary>

@@ -86,11 +86,11 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public Task? WaitForChanges(uint[] spaces) => IsAnnounced(view, spaces) ? WaitForChangesAsync(spaces) : null;
 
-    public Task? WaitForPrepared(SpreadTable[] tables, int bucket)
+    public Task? WaitForPrepared(uint[] spaces, int bucket)
     {
-        foreach (SpreadTable table in tables)
+        foreach (uint space in spaces)
         {
-            if (atStart.EndOfThoseIn(new ReadScope(table.SpaceId, bucket)) is { } end)
+            if (atStart.EndOfThoseIn(new ReadScope(space, bucket)) is { } end)
             {
                 return Reign.Time.PauseAsync(PreparedPatience, end).AsTask();
             }

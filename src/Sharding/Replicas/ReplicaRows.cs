@@ -19,7 +19,7 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
     /// <summary>Between looks at prepared parts, and at least between two searches for settled maps.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    private string Replicaset => replicaset;
+    public string Replicaset => replicaset;
 
     public IDirectTicket Begin() => new Ticket(this, settled);
 
@@ -76,19 +76,19 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
         /// <summary>A replica that has lost its primary may never hear of an acknowledgement.</summary>
         public TimeSpan? Patience => TimeSpan.FromMilliseconds(100);
 
-        public bool Has(SpreadTable table, bool writes) => !writes && maps.MapOf(table.SpaceId)?.BucketCount == table.BucketCount;
+        public bool Has(SpreadTable table, bool writes) =>
+            !writes && Note(table, maps.MapOf(table.SpaceId)?.BucketCount == table.BucketCount);
 
         public bool HasCopy(uint spaceId, bool locksKeys) => !locksKeys;
 
         public Task? WaitForChanges(uint[] spaces) => null;
 
-        public Task? WaitForPrepared(SpreadTable[] tables, int bucket) => null;
+        public Task? WaitForPrepared(uint[] spaces, int bucket) => null;
 
         public bool Admits(SpreadTable table, int bucket)
         {
-            if (!Has(table, writes: false) || !maps.MapOf(table.SpaceId)!.IsAt(rows.Replicaset, bucket))
+            if (!Has(table, writes: false) || !Note(table, maps.MapOf(table.SpaceId)!.IsAt(rows.Replicaset, bucket)))
             {
-                rows.Check(maps, [table.SpaceId]); // The bucket may have arrived since.
                 return false;
             }
 
@@ -102,5 +102,16 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
         public ValueTask<long?> CommitAsync(Transaction transaction) =>
             new(!transaction.HasWrites && rows.Check(maps, admitted) ? transaction.Commit() : null);
+
+        /// <summary>Rows that are not here by these maps may have arrived since.</summary>
+        private bool Note(SpreadTable table, bool isHere)
+        {
+            if (!isHere)
+            {
+                rows.Check(maps, [table.SpaceId]);
+            }
+
+            return isHere;
+        }
     }
 }

@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 /// Sends a plan's next runs to the home after its direct runs have failed. The sessions of a client's instance share it; a race costs
 /// one run.
 /// </summary>
-internal sealed class DirectBackoff
+public sealed class DirectBackoff
 {
     /// <summary>A run that is too long wastes up to half a second, so such a plan is tried less often.</summary>
     private const int MostSkipped = 15, MostSkippedWhenLong = 255;
@@ -13,6 +13,9 @@ internal sealed class DirectBackoff
 
     /// <summary>The same for the plan's runs at replicas.</summary>
     public DirectBackoff AtReplicas => field ??= new DirectBackoff();
+
+    /// <summary>The same for the batches that the plan leads. Their other statements may be the ones that fail.</summary>
+    public DirectBackoff InBatches => field ??= new DirectBackoff();
 
     /// <summary>False when this run is not sent to its owner.</summary>
     public bool TryRoute()

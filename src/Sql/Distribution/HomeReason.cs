@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Picodata.Core;
 
 namespace Picodata.Sql;
 
@@ -23,8 +24,19 @@ public enum HomeReason
     Repeated,
 }
 
-/// <summary>The names that users see for a <see cref="HomeReason"/>.</summary>
+/// <summary>Names a <see cref="HomeReason"/> for users, and finds the one for an error.</summary>
 public static class HomeReasons
 {
     public static string NameOf(HomeReason reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString());
+
+    /// <summary>Null for an internal error.</summary>
+    internal static HomeReason? Of(Exception error) => error switch
+    {
+        OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded } =>
+            HomeReason.TooLong,
+        DbException { SqlState: SqlStates.LockNotAvailable or SqlStates.DeadlockDetected } => HomeReason.LockWait,
+        DbException { SqlState: SqlStates.ConnectionFailure } => HomeReason.Unavailable,
+        DbException or InsufficientExecutionStackException or OutOfMemoryException => HomeReason.Error,
+        _ => null,
+    };
 }

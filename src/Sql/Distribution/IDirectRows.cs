@@ -2,9 +2,15 @@ using Picodata.Storage;
 
 namespace Picodata.Sql;
 
-/// <summary>An owner's rows of spread tables, for statements that run there without the home (docs/internals/direct.md). Thread-safe.</summary>
+/// <summary>
+/// An owner's rows of spread tables, for statements that run there without the home (docs/internals/direct.md). Thread-safe.
+/// To tickets, blocks and their parts, all statements of a client's round count as one, as those of a function do.
+/// </summary>
 public interface IDirectRows
 {
+    /// <summary>This one, as maps name it.</summary>
+    string Replicaset { get; }
+
     /// <summary>What a statement may do from now on. To be taken before it is planned.</summary>
     IDirectTicket Begin();
 
@@ -85,7 +91,7 @@ public interface IDirectTicket
     bool Admits(SpreadTable table, int bucket);
 
     /// <summary>Null unless prepared transactions keep the statement from this bucket. Else completes when they have ended, or soon; a new ticket may admit it then.</summary>
-    Task? WaitForPrepared(SpreadTable[] tables, int bucket);
+    Task? WaitForPrepared(uint[] spaces, int bucket);
 
     /// <summary>
     /// Commits the statement's transaction, also one that has only read, and gives the number to wait for (<see cref="Database.WaitDurableAsync"/>).

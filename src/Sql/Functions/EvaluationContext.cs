@@ -99,9 +99,15 @@ public sealed class EvaluationContext
     {
         if (when && IsAway)
         {
-            NeedsHome = true;
-            throw new DbException(SqlStates.FeatureNotSupported, "the statement can run only on the home replicaset");
+            throw LeaveToHome();
         }
+    }
+
+    /// <summary>Returns the error of <see cref="RequireHome"/>, which the caller throws.</summary>
+    internal DbException LeaveToHome()
+    {
+        NeedsHome = true;
+        return new DbException(SqlStates.FeatureNotSupported, "the statement can run only on the home replicaset");
     }
 
     /// <summary>Runs setseed.</summary>
@@ -147,6 +153,9 @@ public sealed class EvaluationContext
 
     /// <summary>Returns a moment in microseconds since <see cref="Epoch"/>.</summary>
     internal static long TimestampOf(DateTimeOffset moment) => (moment.UtcTicks - Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>The inverse of <see cref="TimestampOf"/>.</summary>
+    internal static DateTimeOffset MomentOf(long timestamp) => new(Epoch.Ticks + (timestamp * TimeSpan.TicksPerMicrosecond), TimeSpan.Zero);
 
     internal static readonly DateTime Epoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 }

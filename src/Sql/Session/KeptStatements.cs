@@ -3,7 +3,8 @@ using Picodata.Core;
 namespace Picodata.Sql;
 
 /// <summary>Prepared statements of a session by name; the memory that they take is the session's until they are closed.</summary>
-internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
+/// <param name="counts">Null in a rented session, which prepares its client's statements again for each round.</param>
+internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
 {
     private readonly Dictionary<string, PreparedStatement> byName = new(StringComparer.Ordinal);
 
@@ -25,7 +26,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
         statement.Keep(memory);
         byName.Add(statement.Name, statement);
         Changed?.Add(statement.Name);
-        counts.Count(SqlEvent.StatementOpened);
+        counts?.Count(SqlEvent.StatementOpened);
     }
 
     public bool Remove(string name)
@@ -37,7 +38,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
 
         statement.Release(memory);
         Changed?.Add(name);
-        counts.Count(SqlEvent.StatementClosed);
+        counts?.Count(SqlEvent.StatementClosed);
         return true;
     }
 
@@ -48,7 +49,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
             statement.Release(memory);
         }
 
-        counts.Count(SqlEvent.StatementClosed, byName.Count);
+        counts?.Count(SqlEvent.StatementClosed, byName.Count);
         Changed?.UnionWith(byName.Keys);
         byName.Clear();
     }

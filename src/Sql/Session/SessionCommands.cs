@@ -1,41 +1,51 @@
 using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql;
 
-/// <summary>The command families of one session, among which <see cref="CommandTable"/> chooses.</summary>
-internal sealed class SessionCommands
+/// <summary>
+/// The command families of one session, among which <see cref="CommandTable"/> chooses. Most need the home's catalog or the client's own
+/// session. A rented session that asks for one of these leaves its round to the home.
+/// </summary>
+internal sealed class SessionCommands(EvaluationContext evaluation)
 {
-    public required DdlCommands Ddl { get; init; }
+    public required DdlCommands Ddl { get => AtHome(field); init; }
 
-    public required CopyCommand Copy { get; init; }
+    public required CopyCommand Copy { get => AtHome(field); init; }
 
-    public required ExplainCommand Explain { get; init; }
+    public required ExplainCommand Explain { get => AtHome(field); init; }
 
-    public required BackupCommands Backup { get; init; }
+    public required BackupCommands Backup { get => AtHome(field); init; }
 
-    public required OwnerBackupCommands OwnerBackups { get; init; }
+    public required OwnerBackupCommands OwnerBackups { get => AtHome(field); init; }
 
-    public required RestoreCommand Restore { get; init; }
+    public required RestoreCommand Restore { get => AtHome(field); init; }
 
-    public required TwoPhaseCommands TwoPhase { get; init; }
+    public required TwoPhaseCommands TwoPhase { get => AtHome(field); init; }
 
-    public required TransactionalBlocks Blocks { get; init; }
+    public required TransactionalBlocks Blocks { get => AtHome(field); init; }
 
-    public required ProcedureCalls Calls { get; init; }
+    public required ProcedureCalls Calls { get => AtHome(field); init; }
 
-    public required CursorCommands Cursors { get; init; }
+    public required CursorCommands Cursors { get => AtHome(field); init; }
 
-    public required LockCommand Locks { get; init; }
+    public required LockCommand Locks { get => AtHome(field); init; }
 
-    public required DiscardCommand Discard { get; init; }
+    public required DiscardCommand Discard { get => AtHome(field); init; }
 
-    public required ChannelCommands Channels { get; init; }
+    public required ChannelCommands Channels { get => AtHome(field); init; }
 
-    public required PreparedStatements Prepared { get; init; }
+    public required PreparedStatements Prepared { get => AtHome(field); init; }
 
     public required SettingCommands Settings { get; init; }
 
-    public required ConstraintChecks Constraints { get; init; }
+    public required ConstraintChecks Constraints { get => AtHome(field); init; }
 
     public required PendingNotices Notices { get; init; }
+
+    private T AtHome<T>(T family)
+    {
+        evaluation.RequireHome();
+        return family;
+    }
 }

@@ -9,16 +9,16 @@ namespace Picodata.Sql;
 /// <summary>Builds the objects that hold the state of one session. <see cref="SessionParts"/> builds those that act on it.</summary>
 internal sealed class SessionCore
 {
-    /// <param name="direct">Null for a client's session.</param>
-    public SessionCore(SqlEngine engine, SessionOptions options, UserEntry user, uint database, DirectAdmission? direct = null)
+    /// <param name="isRented">False for a client's own session.</param>
+    public SessionCore(SqlEngine engine, SessionOptions options, UserEntry user, uint database, bool isRented = false)
     {
         int processId = engine.Sessions.NextProcessId();
-        (Engine, Direct, Share) = (engine, direct, engine.Sessions.MemoryFor(user, options));
+        (Engine, Share) = (engine, engine.Sessions.MemoryFor(user, options));
         Counts = engine.Options.Counters.For(processId);
-        Clock = new StatementClock(Counts, engine.Time);
-        Statements = new KeptStatements(Share, Counts);
+        Clock = new StatementClock(Counts, engine.Time, holds: isRented);
+        Statements = new KeptStatements(Share, isRented ? null : Counts);
         Deferred = new DeferredKeys(Share);
-        Settings = NewSettings();
+        Settings = NewSettings(isRented);
         Notices = new PendingNotices(Settings);
         Evaluation = new EvaluationContext(Settings.Types)
         {
@@ -27,23 +27,24 @@ internal sealed class SessionCore
             Chance = engine.Options.Unguessable ?? new Xoroshiro(engine.Random),
             ColumnWidened = TellWidened,
             PendingChecks = PendingChecks,
-            IsAway = direct is not null,
+            IsAway = isRented,
         };
-        Settings.BeforeSessionChange = direct is null ? null : () => Evaluation.RequireHome();
+        Direct = isRented ? new DirectAdmission(Evaluation) : null;
+        Settings.BeforeSessionChange = isRented ? () => Evaluation.RequireHome() : null;
         var memory = new StatementMemory(0, Share);
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
-        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, direct)
+        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, Direct)
         {
             Channels = new SessionChannels(engine.Notifications, Share, reason => Login.Terminate?.Invoke(reason)),
         };
         Frame = new StatementFrame(Transaction, memory);
         Settings.Identity = Identity = new SessionIdentity(user.Id, Settings, () => Transaction.Users);
         Evaluation.SetFeature(OwnerRights = new OwnerRights(Identity, Settings));
-        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity, Evaluation, direct);
-        if (direct is null && engine.Options.ClusterFacts is { } cluster)
+        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity, Evaluation, Direct);
+        if (!isRented && engine.Options.ClusterFacts is { } cluster)
         {
             Evaluation.SetFeature(cluster);
         }
@@ -87,11 +88,11 @@ internal sealed class SessionCore
 
     public PendingChecks PendingChecks { get; } = new();
 
-    private SessionSettings NewSettings()
+    private SessionSettings NewSettings(bool isRented)
     {
         var settings = new SessionSettings();
         settings.CountIn(Share);
-        if (Direct is not null)
+        if (isRented)
         {
             return settings;
         }

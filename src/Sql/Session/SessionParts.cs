@@ -6,7 +6,7 @@ using Picodata.Sql.SystemViews;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Wires the parts of one session together, and closes them. Only <see cref="SqlSession"/> and <see cref="DirectSession"/> know this class.
+/// Wires the parts of one session together, and closes them. Only <see cref="SqlSession"/> and <see cref="RentedSession"/> know this class.
 /// Each part gets what it uses through its constructor. The command families are built when the first command needs them.
 /// </summary>
 internal sealed class SessionParts
@@ -36,8 +36,8 @@ internal sealed class SessionParts
             core.PendingChecks, core.Deferred, keys, triggers, Undo);
         Ddl = new DdlRunner(
             core.Engine, core.Login, core.Transaction, core.Evaluation, core.OwnerRights, core.Notices, Rights, Spread, Runner);
-        Control = new TransactionControl(
-            core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, core.Frame, Runner, Portals, Constraints, Undo, Ddl);
+        Control = new TransactionControl(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Notices,
+            core.Frame, Runner, Portals, Constraints, Undo, Ddl);
         Prepared = new PreparedStatements(
             core.Transaction, core.Evaluation, core.Work, core.Counts, Spread, Plans, Runner, core.Statements, Control, Commands);
         SettingCommands = new SettingCommands(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, Control);
@@ -45,13 +45,9 @@ internal sealed class SessionParts
         ServeFunctions();
     }
 
-    public StatementLimits Limits { get; }
-
     public Portals Portals { get; }
 
     public StatementRights Rights { get; }
-
-    public SpreadStatements Spread { get; }
 
     public SessionPlans Plans { get; }
 
@@ -65,9 +61,13 @@ internal sealed class SessionParts
 
     public SessionActivity Activity { get; }
 
-    public SettingCommands SettingCommands { get; }
-
     public Lazy<SessionCommands> Commands { get; }
+
+    private StatementLimits Limits { get; }
+
+    private SpreadStatements Spread { get; }
+
+    private SettingCommands SettingCommands { get; }
 
     private ConstraintChecks Constraints { get; }
 
@@ -136,7 +136,7 @@ internal sealed class SessionParts
         var tables = new TableCommands(core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl);
         var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
         var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
-        return new SessionCommands
+        return new SessionCommands(core.Evaluation)
         {
             Ddl = new DdlCommands(Ddl, tables, namespaces, users, system),
             Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),

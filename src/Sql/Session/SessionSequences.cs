@@ -20,7 +20,7 @@ internal sealed class SessionSequences(
     /// <summary>What CACHE has left.</summary>
     private readonly Dictionary<uint, SequenceRange> cached = [];
 
-    /// <summary>What other instances have drawn for the next statement. It lapses when the transaction ends.</summary>
+    /// <summary>What other instances have drawn for the next round. It lapses when the transaction ends.</summary>
     private (List<DrawnValue>? Values, long Stamp) handed;
 
     /// <summary>MessagePack values: the sequence of <c>lastval</c> or 0, then each sequence and its <c>currval</c>. The same array as long as nothing changes.</summary>
@@ -44,7 +44,7 @@ internal sealed class SessionSequences(
     /// <inheritdoc cref="ISqlSession.NoteDraws"/>
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending)
     {
-        handed = (pending.Count == 0 ? null : [.. pending], transaction.Stamp);
+        handed = (pending.Count == 0 ? null : [.. pending], transaction.FirstStamp);
         foreach ((uint oid, long value) in taken)
         {
             Note(oid, value);
@@ -59,7 +59,7 @@ internal sealed class SessionSequences(
         SequenceDef sequence = FindToDraw(sequenceOid);
         if (direct is not null)
         {
-            return Note(sequenceOid, direct.Draw(sequence, evaluation));
+            return Note(sequenceOid, direct.Draw(sequence));
         }
 
         SequenceRange? given = TakeHanded(sequence);
@@ -124,7 +124,7 @@ internal sealed class SessionSequences(
     /// </summary>
     private SequenceRange? TakeHanded(SequenceDef sequence)
     {
-        if (handed is not ({ } all, var stamp) || stamp != transaction.Stamp
+        if (handed is not ({ } all, var stamp) || stamp != transaction.FirstStamp
             || all.FindAll(value => value.SequenceOid == sequence.Oid) is not [var next, ..] own)
         {
             return null;

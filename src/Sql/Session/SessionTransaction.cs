@@ -13,24 +13,16 @@ namespace Picodata.Sql;
 /// 1. At most one statement is open, beside those that are suspended, between <see cref="BeginStatement"/> and <see cref="EndStatement"/> or <see cref="RollbackStatement"/>.
 /// 2. What was shown to the client, and what was committed, is durable before the client is told of it: who answers awaits <see cref="WaitDurableAsync"/> first.
 /// 3. An error in a block leaves it failed, with what its savepoints hold; an error outside of one leaves nothing.
+/// 4. In a rented session nothing is committed, rolled back or awaited before the end of the round (<see cref="RoundTransaction"/>).
 /// Used by one thread at a time.
 /// </summary>
 internal sealed class SessionTransaction(
     SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, DirectAdmission? direct) : ICommandTransaction
 {
-    private sealed record SavepointEntry(string Name, long Stamp, TransactionMark Storage, int Elsewhere, int Settings, int AuditedChanges)
-    {
-        public bool HasUserChanges { get; init; }
-
-        public TransactionCharacteristics Modes { get; init; }
-
-        public int Channels { get; init; }
-    }
-
     private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && direct is null);
     private readonly CatalogChanges changes = new();
     private readonly DurableAnswers answers = new(engine.Database, engine.Options.Shards);
-    private readonly List<SavepointEntry> savepoints = [];
+    private readonly List<Savepoint> savepoints = [];
 
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
@@ -47,8 +39,8 @@ internal sealed class SessionTransaction(
     /// <summary>What LISTEN and NOTIFY have said in it is taken back with its statements and savepoints.</summary>
     public required SessionChannels Channels { get; init; }
 
-    /// <summary>Its session runs direct statements: it may write where other sessions only read.</summary>
-    public bool IsDirect { get; } = direct is not null;
+    /// <summary>Its session is a rented one: it may write where other sessions only read.</summary>
+    public bool IsDirect => direct is not null;
 
     public bool InBlock => block.IsOpen;
 
@@ -90,6 +82,9 @@ internal sealed class SessionTransaction(
     /// <summary>The <see cref="Stamp"/> with which the transaction began.</summary>
     public long FirstStamp { get; private set; }
 
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<Savepoint> Savepoints => savepoints;
+
     /// <summary>Name of the newest savepoint; null when there is none.</summary>
     public string? LastSavepoint => savepoints.Count > 0 ? savepoints[^1].Name : null;
 
@@ -116,19 +111,14 @@ internal sealed class SessionTransaction(
         block.IsOpen = true;
         block.Modes = Modes;
         evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
+        direct?.BeginBlock(IsReadOnly);
     }
 
     /// <summary>Opens a block that was begun at another instance.</summary>
-    /// <param name="storage">Where its statements have run, to be given back by <see cref="HandOver"/>; null at the home.</param>
-    public void OpenBlock(BlockState begun, Transaction? storage = null)
+    public void OpenBlock(BlockState begun)
     {
-        block.Modes = Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
-        OpenBlock();
-        Storage = storage ?? Storage;
-        if (storage is not null || begun.Parts.Count > 0)
-        {
-            evaluation.TransactionTimestamp = begun.Timestamp;
-        }
+        (block.Modes, block.IsOpen) = (Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly }, true);
+        evaluation.TransactionTimestamp = IsDirect || begun.Parts.Count > 0 ? begun.Timestamp : evaluation.StatementTimestamp;
     }
 
     /// <summary>Storage's transaction, begun when there is none.</summary>
@@ -147,7 +137,7 @@ internal sealed class SessionTransaction(
 
         answers.Begin();
         Number++;
-        Storage = engine.Database.BeginTransaction(Isolation, IsReadOnly);
+        Storage = direct?.Open(InBlock, IsReadOnly) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
         Storage.IsDeferrable = Modes.IsDeferrable;
         return Storage;
     }
@@ -290,6 +280,7 @@ internal sealed class SessionTransaction(
     /// <summary>It has changed the catalog: the next statement loads its own.</summary>
     public void MarkDdl(IEnumerable<AuditEvent>? audited = null, bool isShared = true)
     {
+        evaluation.RequireHome();
         changes.HasDdl = true;
         changes.HasSharedDdl |= isShared;
         changes.Own = null;
@@ -308,13 +299,16 @@ internal sealed class SessionTransaction(
 
     // ---- savepoints
 
-    public void SetSavepoint(string name) =>
-        savepoints.Add(new SavepointEntry(name, ++Stamp, Ensure().Mark(), Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
+    public void SetSavepoint(string name)
+    {
+        TransactionMark? mark = (IsDirect ? Storage : Ensure())?.Mark();
+        savepoints.Add(new Savepoint(name, ++Stamp, mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
         {
             HasUserChanges = HasUserChanges,
             Modes = Modes,
             Channels = Channels.Mark,
         });
+    }
 
     public void Release(string name)
     {
@@ -329,15 +323,17 @@ internal sealed class SessionTransaction(
     /// <summary>What came behind the savepoint is undone, its locks go, and a failed block goes on.</summary>
     public void RollbackTo(string name)
     {
+        // Other owners know nothing of the savepoint. And the home might not have raised the error that a function is about to catch.
+        evaluation.RequireHome();
         int at = Find(name);
-        SavepointEntry entry = savepoints[at];
+        Savepoint entry = savepoints[at];
         RollbackStatement();
         block.Modes = entry.Modes;
 
         Elsewhere?.RollbackTo(entry.Elsewhere);
 
         // an older owner keeps its locks, and only here are circles of waiters found
-        Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
+        Storage!.RollbackTo(entry.Storage!, keepsLocks: Elsewhere is not null && HasOlderMembers());
         Storage.KeepSequenceValues();
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
@@ -367,6 +363,12 @@ internal sealed class SessionTransaction(
     /// <summary>Commits it, here and at the other places. What that has made is durable behind <see cref="WaitDurableAsync"/>.</summary>
     public async ValueTask CommitAsync()
     {
+        if (direct is not null)
+        {
+            CommitRound(direct);
+            return;
+        }
+
         // no owner goes by the old definitions, rights or parameters once anybody can see the new ones
         using IDisposable? announced = changes.NeedsAnnouncement && engine.Options.Shards is { } shards
             ? await shards.AnnounceChangeAsync().ConfigureAwait(false)
@@ -424,22 +426,7 @@ internal sealed class SessionTransaction(
         }
     }
 
-    /// <summary>Commits a direct statement. False when its ticket has not held: it is still to be rolled back.</summary>
-    public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
-    {
-        answers.NoteCommitting(Storage!.HasWrites || Elsewhere?.HasWrites == true);
-        if (await ticket.CommitAsync(Storage!).ConfigureAwait(false) is not { } lsn)
-        {
-            return false;
-        }
-
-        answers.NoteCommitted(lsn);
-        Storage!.Dispose();
-        HandOver();
-        return true;
-    }
-
-    /// <summary>It is prepared, committed or kept by an owner, and no longer the session's. Its settings stay, as at a commit.</summary>
+    /// <summary>It is prepared, or left to its round, and no longer the session's. Its settings stay, as at a commit.</summary>
     public void HandOver()
     {
         (Storage, Elsewhere) = (null, null);
@@ -458,7 +445,12 @@ internal sealed class SessionTransaction(
     /// <summary>Gives up what was read and written; a block stays one.</summary>
     public void GiveUp()
     {
-        if (Storage is { } ending)
+        if (IsDirect)
+        {
+            RollbackStatement();
+            (Storage, Elsewhere) = (null, null);
+        }
+        else if (Storage is { } ending)
         {
             Storage = null;
             if (isStatementOpen)
@@ -498,6 +490,17 @@ internal sealed class SessionTransaction(
     /// <inheritdoc/>
     public void CloseBlock() => block.IsOpen = false;
 
+    private void CommitRound(DirectAdmission round)
+    {
+        // The end of a message commits also when a ROLLBACK has left nothing.
+        if (InBlock || Storage is not null)
+        {
+            round.NoteCommit();
+        }
+
+        HandOver();
+    }
+
     private void Leave()
     {
         (hasCheckedMembers, FirstStamp) = (false, ++Stamp);
@@ -525,14 +528,22 @@ internal sealed class SessionTransaction(
     public void RestOnClusterOnly() => answers.RestOnClusterOnly();
 
     /// <inheritdoc cref="DurableAnswers.WaitAsync"/>
-    public ValueTask WaitDurableAsync() => answers.WaitAsync(Storage?.ReadLsn ?? 0);
+    public ValueTask WaitDurableAsync() => IsDirect ? default : answers.WaitAsync(Storage?.ReadLsn ?? 0);
 
     /// <summary>As <see cref="WaitDurableAsync"/>, where nothing but the answer is left to do.</summary>
-    public ValueTask WaitDurableLastAsync() => answers.WaitLastAsync(Storage?.ReadLsn ?? 0);
+    public ValueTask WaitDurableLastAsync() => IsDirect ? default : answers.WaitLastAsync(Storage?.ReadLsn ?? 0);
+
+    /// <summary>The one wait of a rented session: for what its round has shown, and for the round's commit.</summary>
+    public ValueTask WaitRoundAsync(long committedLsn, bool hasWrites)
+    {
+        answers.NoteCommitting(hasWrites);
+        answers.NoteCommitted(committedLsn);
+        return answers.WaitLastAsync(0);
+    }
 
     /// <inheritdoc/>
-    public ValueTask WaitShownAsync(CancellationToken cancel) => answers.WaitShownAsync(Storage?.ReadLsn ?? 0, cancel);
+    public ValueTask WaitShownAsync(CancellationToken cancel) => IsDirect ? default : answers.WaitShownAsync(Storage?.ReadLsn ?? 0, cancel);
 
     /// <inheritdoc cref="DurableAnswers.WaitReadAsync"/>
-    public ValueTask WaitReadAsync() => answers.WaitReadAsync(Storage?.RestsOnLsn ?? 0);
+    public ValueTask WaitReadAsync() => IsDirect ? default : answers.WaitReadAsync(Storage?.RestsOnLsn ?? 0);
 }

@@ -56,7 +56,7 @@ internal sealed class SessionWork(
     /// <inheritdoc cref="MissedCancel.FollowsAttempt"/>
     public bool FollowsAttempt => missedCancel.FollowsAttempt;
 
-    /// <summary>Null unless the session runs direct statements.</summary>
+    /// <summary>Null unless the session is a rented one.</summary>
     public DirectLimits? DirectLimits =>
         evaluation.IsAway ? field ??= new DirectLimits(engine.Time, () => Cancel(CancelReason.StatementTimeout)) : null;
 
@@ -138,6 +138,10 @@ internal sealed class SessionWork(
         if (isCancelled || Volatile.Read(ref isAbandoned))
         {
             Cancel(CancelReason.User);
+        }
+        else if (DirectLimits is { HasExpired: true })
+        {
+            Cancel(CancelReason.StatementTimeout);
         }
 
         Enter();

@@ -200,7 +200,8 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         }
 
         DatabaseDef database = DatabaseFor(options, user);
-        var session = new SqlSession(new SessionCore(this, options, user, database.Oid));
+        var core = new SessionCore(this, options, user, database.Oid);
+        var session = new SqlSession(core, new SessionParts(core));
         Sessions.Add(session);
         try
         {

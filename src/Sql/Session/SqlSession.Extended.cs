@@ -44,7 +44,14 @@ public sealed partial class SqlSession
             login.Recognize();
             string standard = plans.InStandardForm(sql);
             key = ReferenceEquals(standard, sql) ? key : "\u0005" + key;
-            return WithDriverOptions(prepared.Prepare(name, standard, parameterOids, key));
+            PreparedStatement statement = prepared.Prepare(name, standard, parameterOids, key);
+            if (statement.Planned.Plan is { IsOfMoment: true })
+            {
+                // A literal such as 'now' has taken this time for the start of the transaction.
+                transaction.Ensure();
+            }
+
+            return WithDriverOptions(statement);
         }
         catch (Exception error)
         {

@@ -33,9 +33,9 @@ public sealed partial class SqlSession : ISqlSession
     private readonly PreparedStatements prepared;
     private readonly TransactionControl control;
 
-    internal SqlSession(SessionCore core)
+    internal SqlSession(SessionCore core, SessionParts parts)
     {
-        parts = new SessionParts(core);
+        this.parts = parts;
         Memory = core.Share;
         (settings, transaction, work) = (core.Settings, core.Transaction, core.Work);
         (clock, notices, login) = (core.Clock, core.Notices, core.Login);
@@ -153,6 +153,13 @@ public sealed partial class SqlSession : ISqlSession
     /// <summary>Puts the transaction into the state that follows an error. Returns the exception to throw.</summary>
     private Exception AfterError(Exception error, string? sql)
     {
+        if (transaction.IsDirect)
+        {
+            // The round is taken back. The home counts and audits the error when it repeats the round.
+            work.IsParsing = false;
+            return error;
+        }
+
         // An error of the parser already has its position in characters.
         Exception told = work.Told(error, work.IsParsing ? null : sql);
         clock.Fail();

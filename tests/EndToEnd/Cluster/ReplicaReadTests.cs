@@ -38,6 +38,7 @@ public sealed class ReplicaReadTests : IAsyncLifetime
         await ExpectAsync("i4", "leader", read, runsAt: "i3");
         await ExpectAsync("i5", "leader", $"{read} OPTION (READ_PREFERENCE = replica)", runsAt: "i4");
         await ExpectAsync("i4", "any", $"{read} OPTION (READ_PREFERENCE = leader)", runsAt: "i3");
+        await ExpectAsync("i4", "any", $"SET LOCAL read_preference = leader; {read}", runsAt: "i3");
         await ExpectAsync("i5", "replica", $"SELECT n FROM sample WHERE id = {homeKey}", runsAt: "i2");
 
         // What writes or locks needs the primary, and so does a block.

@@ -17,6 +17,7 @@ public sealed class DirectLimitsTests
     public void A_lock_wait_does_not_count_as_running()
     {
         limits.Begin(Ms(100));
+        limits.Watch();
         time.Advance(Ms(60));
         limits.BeginWait();
         time.Advance(Ms(200));
@@ -31,9 +32,9 @@ public sealed class DirectLimitsTests
     [Fact]
     public void A_brief_statement_is_limited_from_when_it_needs_other_replicasets()
     {
-        limits.Begin(Ms(100), isBrief: true);
+        limits.Begin(Ms(100));
         time.Advance(Ms(500));
-        limits.ExpectOthers();
+        limits.Watch();
         time.Advance(Ms(99));
         Assert.False(hasExpired);
 
@@ -44,20 +45,20 @@ public sealed class DirectLimitsTests
     [Fact]
     public void The_waits_of_one_statement_share_their_limit()
     {
-        limits.Begin(Ms(100), isBrief: true);
+        limits.Begin(Ms(100));
         Assert.Equal(Ms(250), Wait(200));
         Assert.Equal(Ms(50), Wait(60));
         Assert.InRange(Wait(0), TimeSpan.FromTicks(1), Ms(1));
         limits.End();
 
-        limits.Begin(Ms(100), isBrief: true);
+        limits.Begin(Ms(100));
         Assert.Equal(Ms(250), Wait(0));
     }
 
     [Fact]
     public void A_wait_takes_a_quarter_of_the_shortest_timeout()
     {
-        limits.Begin(Ms(100), isBrief: true);
+        limits.Begin(Ms(100));
         Assert.Equal(Ms(25), limits.BeginWait(Ms(400), TimeSpan.Zero, Ms(100)));
     }
 

@@ -24,7 +24,7 @@ internal enum DirectFrame : byte
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 4];
+    public static readonly byte[] Opening = [0x91, 5];
 
     /// <summary>Far more than a request or an answer may have.</summary>
     private const int MostBytes = 1 << 20;

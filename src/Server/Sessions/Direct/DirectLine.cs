@@ -35,9 +35,9 @@ internal sealed class DirectLine
     public bool IsOpen => end is null;
 
     /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
-    public ValueTask<DirectReply> SendAsync(DirectRequest request, bool writes)
+    public ValueTask<DirectReply> SendAsync(DirectRequest request)
     {
-        var statement = new Waiting(writes);
+        var statement = new Waiting(request.MayCommit);
         long number;
         lock (gate)
         {

@@ -46,10 +46,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader) => Now!.Replicas.Find(table, bucket, reader);
 
-    public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request, bool writes) =>
+    public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request) =>
         lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
-            ? line.SendAsync(request, writes)
-            : DialAndSendAsync(owner, request, writes);
+            ? line.SendAsync(request)
+            : DialAndSendAsync(owner, request);
 
     private Owners Look(CatalogImage image)
     {
@@ -83,7 +83,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
                 : null;
     }
 
-    private async ValueTask<DirectReply> DialAndSendAsync(string owner, DirectRequest request, bool writes)
+    private async ValueTask<DirectReply> DialAndSendAsync(string owner, DirectRequest request)
     {
         Task<DirectLine?>? dialled;
         long dialledAt;
@@ -101,7 +101,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
             await ((Task)dialled.WaitAsync(left, here.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return dialled is { IsCompleted: true, Result: { } line } ? await line.SendAsync(request, writes) : default;
+        return dialled is { IsCompleted: true, Result: { } line } ? await line.SendAsync(request) : default;
     }
 
     /// <summary>Null when the owner cannot be reached, or is of an older version.</summary>

@@ -11,45 +11,27 @@ internal static class DirectReplies
     public static DirectReply Read(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
-        DrawnValue[] drawn = reader.ReadInt64() is > 0 and var count ? new DrawnValue[count] : [];
-        for (int i = 0; i < drawn.Length; i++)
-        {
-            drawn[i] = DirectValues.ReadDrawn(ref reader);
-        }
-
-        if (reader.TryReadInt64(out long reason))
-        {
-            return DirectReply.Left((HomeReason)reason) with { Drawn = drawn };
-        }
-
-        return new DirectReply(reader.ReadBinary().ToArray())
-        {
-            Drawn = drawn,
-            Changed = DirectValues.ReadSettings(ref reader),
-            HasWritten = reader.ReadBoolean(),
-            OtherParts = DirectValues.ReadParts(ref reader),
-            Shape = (ulong)reader.ReadInt64(),
-        };
+        DrawnValue[] drawn = DirectValues.ReadDrawn(ref reader);
+        return reader.TryReadInt64(out long reason)
+            ? DirectReply.Left((HomeReason)reason) with { Drawn = drawn }
+            : new DirectReply(reader.ReadBinary().ToArray())
+            {
+                Drawn = drawn,
+                Block = DirectValues.ReadBlock(ref reader),
+                End = (BlockEnd)reader.ReadInt64(),
+                Shape = (ulong)reader.ReadInt64(),
+            };
     }
 
-    /// <summary>
-    /// Appends the drawn values, and then the reason, or the answer, the settings, whether the block has written, its other
-    /// parts, and the shape.
-    /// </summary>
+    /// <summary>Appends the drawn values, and then the reason, or the answer with the other fields.</summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
-        writer.WriteInt64(reply.Drawn.Length);
-        foreach (DrawnValue drawn in reply.Drawn)
-        {
-            writer.Write(drawn);
-        }
-
+        writer.WriteDrawn(reply.Drawn);
         if (reply.Answer is { } answer)
         {
             writer.WriteBinary(answer);
-            writer.Write(reply.Changed);
-            writer.WriteBoolean(reply.HasWritten);
-            writer.Write(reply.OtherParts);
+            writer.WriteBlock(reply.Block);
+            writer.WriteInt64((long)reply.End);
             writer.WriteInt64((long)reply.Shape);
         }
         else

@@ -6,57 +6,78 @@ namespace Picodata.Server;
 /// <summary>The MessagePack form of what both requests and replies of the service <c>direct</c> carry.</summary>
 internal static class DirectValues
 {
-    public static DrawnValue ReadDrawn(ref MsgPackReader reader) =>
-        new(reader.ReadUInt32(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64());
+    public delegate T ItemReader<T>(ref MsgPackReader reader);
 
-    public static void Write(this MsgPackWriter writer, DrawnValue drawn)
+    public static T[] ReadList<T>(ref MsgPackReader reader, ItemReader<T> read)
     {
-        writer.WriteUInt64(drawn.SequenceOid);
-        writer.WriteInt64(drawn.Value);
-        writer.WriteInt64(drawn.LeaseVersion);
-        writer.WriteInt64(drawn.RangeVersion);
-    }
-
-    public static LocalSetting[] ReadSettings(ref MsgPackReader reader)
-    {
-        LocalSetting[] settings = reader.ReadMapHead() is > 0 and var count ? new LocalSetting[count] : [];
-        for (int i = 0; i < settings.Length; i++)
+        T[] items = reader.ReadInt64() is > 0 and var count ? new T[count] : [];
+        for (int i = 0; i < items.Length; i++)
         {
-            settings[i] = new LocalSetting(reader.ReadString(), reader.ReadString());
+            items[i] = read(ref reader);
         }
 
-        return settings;
+        return items;
     }
 
-    public static void Write(this MsgPackWriter writer, IReadOnlyList<LocalSetting> settings)
+    /// <summary>Appends the number of items, and then the values of each.</summary>
+    public static void WriteList<T>(this MsgPackWriter writer, IReadOnlyList<T> items, Action<MsgPackWriter, T> write)
     {
-        writer.WriteMapHead(settings.Count);
-        for (int i = 0; i < settings.Count; i++)
+        writer.WriteInt64(items.Count);
+        for (int i = 0; i < items.Count; i++)
         {
-            writer.WriteString(settings[i].Name);
-            writer.WriteString(settings[i].Value);
+            write(writer, items[i]);
         }
     }
 
-    public static void Write(this MsgPackWriter writer, IReadOnlyList<BlockPart> parts)
-    {
-        writer.WriteInt64(parts.Count);
-        for (int i = 0; i < parts.Count; i++)
-        {
-            writer.WriteString(parts[i].Owner);
-            writer.WriteInt64(parts[i].Statements);
-            writer.WriteBoolean(parts[i].HasWritten);
-        }
-    }
+    public static DrawnValue[] ReadDrawn(ref MsgPackReader reader) =>
+        ReadList(ref reader, static (ref from) => new DrawnValue(from.ReadUInt32(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64()));
 
-    public static BlockPart[] ReadParts(ref MsgPackReader reader)
+    public static void WriteDrawn(this MsgPackWriter writer, DrawnValue[] values) => writer.WriteList(values, static (to, drawn) =>
     {
-        BlockPart[] parts = reader.ReadInt64() is > 0 and var count ? new BlockPart[count] : [];
-        for (int i = 0; i < parts.Length; i++)
+        to.WriteUInt64(drawn.SequenceOid);
+        to.WriteInt64(drawn.Value);
+        to.WriteInt64(drawn.LeaseVersion);
+        to.WriteInt64(drawn.RangeVersion);
+    });
+
+    public static BlockState? ReadBlock(ref MsgPackReader reader) => reader.TryReadNil()
+        ? null
+        : new BlockState(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.ReadBoolean())
         {
-            parts[i] = new BlockPart(reader.ReadString(), (int)reader.ReadInt64(), reader.ReadBoolean());
+            Settings = ReadList(ref reader, static (ref from) => new LocalSetting(from.ReadString(), from.ReadString())),
+            Parts = ReadList(ref reader, static (ref from) => new BlockPart(from.ReadString(), (int)from.ReadInt64(), from.ReadBoolean())),
+            Savepoints = ReadList(ref reader, static (ref from) => new BlockSavepoint(
+                from.ReadString(), (int)from.ReadInt64(), ReadList(ref from, static (ref one) => (int)one.ReadInt64()))),
+        };
+
+    /// <param name="block">One that a rented session has begun, so it says whether it is read-only.</param>
+    public static void WriteBlock(this MsgPackWriter writer, BlockState? block)
+    {
+        if (block is null)
+        {
+            writer.WriteNil();
+            return;
         }
 
-        return parts;
+        writer.WriteBinary(block.Id.ToByteArray());
+        writer.WriteInt64(block.StartedAt.UtcTicks);
+        writer.WriteBoolean(block.IsReadOnly!.Value);
+        writer.WriteList(block.Settings, static (to, setting) =>
+        {
+            to.WriteString(setting.Name);
+            to.WriteString(setting.Value);
+        });
+        writer.WriteList(block.Parts, static (to, part) =>
+        {
+            to.WriteString(part.Owner);
+            to.WriteInt64(part.Statements);
+            to.WriteBoolean(part.HasWritten);
+        });
+        writer.WriteList(block.Savepoints, static (to, savepoint) =>
+        {
+            to.WriteString(savepoint.Name);
+            to.WriteInt64(savepoint.Settings);
+            to.WriteList(savepoint.Statements, static (one, statements) => one.WriteInt64(statements));
+        });
     }
 }

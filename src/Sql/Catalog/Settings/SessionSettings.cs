@@ -35,9 +35,6 @@ internal sealed class SessionSettings
     /// <summary>Called before a change that outlasts the transaction, or needs the session's start-up values.</summary>
     public Action? BeforeSessionChange { get; set; }
 
-    /// <summary>True when <see cref="TakeReports"/> has something.</summary>
-    public bool HasReports => toReport.Count > 0;
-
     /// <summary>Position to come back to with <see cref="RollbackTo"/>.</summary>
     public int Mark => changes.Count;
 

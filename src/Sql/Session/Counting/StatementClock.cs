@@ -4,8 +4,10 @@ namespace Picodata.Sql;
 /// Times the statements of one session. A statement is a Query message, or the Execute messages of one portal. Outside of a block the Sync that commits it is part of it, but not the time
 /// that the client takes between the messages. Used by one thread at a time.
 /// </summary>
-internal sealed class StatementClock(SqlStripe counts, TimeProvider time)
+/// <param name="holds">Ended statements count only at <see cref="CountHeld"/>, because their round may still be taken back.</param>
+internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool holds)
 {
+    private readonly List<(StatementSort Sort, TimeSpan Elapsed, bool HasPlan)>? held = holds ? [] : null;
     private long resumedAt;
     private TimeSpan elapsed;
     private StatementSort sort;
@@ -66,13 +68,46 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time)
         Count(hasFailed: true);
     }
 
-    /// <summary>The open statement is not counted here: another instance is going to run it.</summary>
-    public void Forget() => (isOpen, isRunning, isSorted, sort, elapsed) = (false, false, false, StatementSort.Other, TimeSpan.Zero);
+    /// <summary>The held statements are about to be committed. That time counts for the last one.</summary>
+    public void BeginEnd() => resumedAt = time.GetTimestamp();
+
+    /// <summary>Counts the held statements, after <see cref="BeginEnd"/>. Returns how many of them have run a plan.</summary>
+    /// <param name="hasFailed">The last one has.</param>
+    public int CountHeld(bool hasFailed)
+    {
+        int planned = 0;
+        for (int i = 0; i < held!.Count; i++)
+        {
+            bool isLast = i == held.Count - 1;
+            counts.Durations(held[i].Sort, hasFailed && isLast)
+                .Observe(isLast ? held[i].Elapsed + time.GetElapsedTime(resumedAt) : held[i].Elapsed);
+            planned += held[i].HasPlan ? 1 : 0;
+        }
+
+        return planned;
+    }
+
+    /// <summary>Forgets the open and the held statements.</summary>
+    public void Drop()
+    {
+        Forget();
+        held?.Clear();
+    }
+
+    private void Forget() => (isOpen, isRunning, isSorted, sort, elapsed) = (false, false, false, StatementSort.Other, TimeSpan.Zero);
 
     private void Count(bool hasFailed)
     {
         Pause();
-        counts.Durations(sort, hasFailed).Observe(elapsed);
+        if (held is null)
+        {
+            counts.Durations(sort, hasFailed).Observe(elapsed);
+        }
+        else
+        {
+            held.Add((sort, elapsed, isSorted));
+        }
+
         Forget();
     }
 }

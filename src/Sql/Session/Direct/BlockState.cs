@@ -1,9 +1,9 @@
 namespace Picodata.Sql;
 
-/// <summary>A direct block as the client's instance knows it (docs/internals/direct.md).</summary>
+/// <summary>A direct block between two rounds. The client's instance keeps it (docs/internals/direct.md).</summary>
 /// <param name="Id">Its name at the owners.</param>
 /// <param name="StartedAt">What <c>now()</c> gives in it.</param>
-/// <param name="IsReadOnly">What BEGIN has said; null for the session's default.</param>
+/// <param name="IsReadOnly">Null for the session's default.</param>
 public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadOnly)
 {
     /// <summary><see cref="StartedAt"/> in microseconds since 2000.</summary>
@@ -12,17 +12,50 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Its SET LOCAL values, oldest first.</summary>
     public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
 
-    /// <summary>One for each replicaset that has kept a statement. A request leaves out that of its own owner.</summary>
+    /// <summary>One for each replicaset that has kept a round, oldest first.</summary>
     public IReadOnlyList<BlockPart> Parts { get; init; } = [];
 
-    /// <summary>Oldest first. Only the hand-over has these and the following.</summary>
+    /// <summary>Oldest first.</summary>
     public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
-    /// <summary>For pg_stat_activity.</summary>
+    /// <summary>For pg_stat_activity. Only the hand-over has it.</summary>
     public string LastText { get; init; } = "";
+
+    /// <summary>The <see cref="BlockPart.Statements"/> of a replicaset; 0 when it has no part.</summary>
+    public int StatementsAt(string replicaset) => IndexOf(Parts, replicaset) is >= 0 and var at ? Parts[at].Statements : 0;
+
+    /// <summary>Replaces or appends parts.</summary>
+    internal BlockState With(ReadOnlySpan<BlockPart> kept)
+    {
+        List<BlockPart> parts = [.. Parts];
+        foreach (BlockPart part in kept)
+        {
+            if (IndexOf(parts, part.Owner) is >= 0 and var at)
+            {
+                parts[at] = part;
+            }
+            else
+            {
+                parts.Add(part);
+            }
+        }
+
+        return this with { Parts = parts };
+    }
+
+    private static int IndexOf(IReadOnlyList<BlockPart> parts, string replicaset)
+    {
+        int at = parts.Count - 1;
+        while (at >= 0 && parts[at].Owner != replicaset)
+        {
+            at--;
+        }
+
+        return at;
+    }
 }
 
-/// <summary>A savepoint of a direct block. No owner knows of it before the hand-over.</summary>
+/// <summary>A savepoint of a direct block. No owner keeps it before the hand-over.</summary>
 /// <param name="Settings">The number of the block's settings before it.</param>
 /// <param name="Statements">The number of statements before it, for each part that the block had then.</param>
 public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<int> Statements);

@@ -6,52 +6,104 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives a direct statement, and the statements of its functions and foreign keys, the tables, rows and sequence values that its ticket
-/// allows (docs/internals/direct.md). A client's own session has no such object.
+/// Gives the statements of a rented session the tables, rows and sequence values that the round's ticket allows
+/// (docs/internals/direct.md). A client's own session has no such object.
 /// </summary>
-internal sealed class DirectAdmission : ISpreadAccess
+internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAccess
 {
     private Run? running;
     private DrawnValue? given;
     private HomeReason? refusal;
+    private int mostDrawn;
+    private bool hasRunPlan;
 
-    /// <summary>The values that the last statement has drawn here, whatever its outcome.</summary>
+    /// <summary>The values that the round has drawn here, whatever its outcome.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
-    /// <summary>Why something was refused to the running statement; null when nothing was.</summary>
-    public HomeReason? Refusal => refusal ?? running?.Ticket.Refusal;
+    /// <summary>Why something was refused to the round; null when nothing was.</summary>
+    public HomeReason? Refusal => refusal ?? running?.Ticket?.Refusal;
 
-    private IDirectTicket Ticket => running!.Value.Ticket;
+    private IDirectTicket Ticket => running!.Value.Ticket!;
 
-    /// <summary>Returns false when the ticket does not admit the statement itself.</summary>
-    public bool TryBegin(Run run)
+    private RoundTransaction Round => running!.Value.Round;
+
+    /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
+    public void Begin(RoundTerms terms, RoundTransaction round, DirectLimits limits, SessionTransaction transaction, uint login)
     {
-        (running, given, refusal) = (run, run.Statement.Drawn, null);
-
-        // After a change the sequence may have been restarted.
-        return Note(
-            HomeReason.Unavailable,
-            Ticket.Version is { } version && (run.Statement.SequenceOid == 0 || given?.LeaseVersion == version)
-                && HasTables(run.Statement.Plan.Keyed!));
+        running = new Run(terms.Ticket, round, limits, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
+        given = terms.Drawn;
+        Require(
+            terms.Ticket is null || (terms.Ticket.Version is { } version && (given?.LeaseVersion ?? version) == version),
+            HomeReason.Unavailable);
     }
 
-    public void End() => running = null;
+    public void End()
+    {
+        (running, given, refusal, hasRunPlan) = (null, null, null, false);
+        Drawn.Clear();
+    }
 
-    /// <summary>True when a plan can run at an owner, and the home has claimed none of its tables.</summary>
-    public bool Admits(PlannedStatement planned, CachedPlan plan) => Note(
-        plan.Obstacle?.Reason ?? HomeReason.Unavailable,
-        running is { Statement: var outer } && plan.Keyed is { } keyed
+    /// <summary>Returns the error that leaves the round to the home.</summary>
+    public DbException Refuse(HomeReason reason)
+    {
+        refusal ??= reason;
+        return evaluation.LeaveToHome();
+    }
 
-            // A replica may get new definitions after the statement's columns were described.
-            && (!ReferenceEquals(planned, outer.Planned) || plan.Catalog.Catalog.Version == outer.Plan.Catalog.Catalog.Version)
-            && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
-                || ((outer.MayWrite || !keyed.Writes) && HasTables(keyed))));
+    public void Require(bool holds, HomeReason reason)
+    {
+        if (!holds)
+        {
+            throw Refuse(reason);
+        }
+    }
 
-    /// <summary>True when a foreign key's check may lock rows of a table.</summary>
-    public bool AdmitsKeyLocks(TableDef table, bool isParent) => table.Spread is { } spread
-        ? Note(HomeReason.Unavailable, running is not null && Ticket.Has(spread, writes: true))
-        : Note(HomeReason.HomeTable, isParent && KeyedPlan.IsCopied(table))
-            && Note(HomeReason.Unavailable, running is not null && Ticket.HasCopy(table.SpaceId, locksKeys: true));
+    /// <summary>Runs BEGIN. The round must not have had a transaction.</summary>
+    public void BeginBlock(bool isReadOnly)
+    {
+        Require(Round is { Block: null, HasRows: false }, HomeReason.Command);
+        DateTimeOffset start = EvaluationContext.MomentOf(evaluation.TransactionTimestamp);
+        Round.Block = new BlockState(evaluation.Chance.NextUuid(), start, isReadOnly);
+    }
+
+    /// <summary>Gives the session storage's transaction. A round cannot use rows after the end of its transaction.</summary>
+    public Transaction Open(bool inBlock, bool isReadOnly)
+    {
+        Require(running?.Ticket is not null && !Round.HasRows && inBlock == (Round.Block is not null), HomeReason.Command);
+        Transaction? storage = Round.TryOpen(isReadOnly);
+        Require(storage is not null, HomeReason.Unavailable);
+        return storage!;
+    }
+
+    /// <summary>Runs COMMIT, which takes effect after the round.</summary>
+    public void NoteCommit() => Round.Commits = true;
+
+    /// <summary>Requires that a plan can run at an owner, and that the home has claimed none of its tables.</summary>
+    /// <param name="isNested">The statement is one of a function or of a foreign key.</param>
+    public void Admit(CachedPlan plan, bool isNested)
+    {
+        Run run = running!.Value;
+        Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
+        Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
+
+        // A replica may get new definitions after the statement's columns were described.
+        Require((isNested || plan.Catalog.Catalog.Version == run.CatalogVersion) && HasTables(plan.Keyed), HomeReason.Unavailable);
+        if (!plan.IsBrief || (hasRunPlan && !isNested))
+        {
+            run.Limits.Watch();
+        }
+
+        (hasRunPlan, mostDrawn) = (true, isNested ? mostDrawn : Drawn.Count + KeyedPlan.MostDraws);
+    }
+
+    /// <summary>Requires that a foreign key's check may lock rows of a table.</summary>
+    public void AdmitKeyLocks(TableDef table, bool isParent)
+    {
+        Require(table.Spread is not null || (isParent && KeyedPlan.IsCopied(table)), HomeReason.HomeTable);
+        Require(
+            table.Spread is { } spread ? Ticket.Has(spread, writes: true) : Ticket.HasCopy(table.SpaceId, locksKeys: true),
+            HomeReason.Unavailable);
+    }
 
     /// <summary>The value that a plan's key is going to get from its sequence; null when that is not known.</summary>
     public long? DrawnFor(KeyedPlan keyed) => given is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
@@ -62,10 +114,9 @@ internal sealed class DirectAdmission : ISpreadAccess
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
-        EvaluationContext evaluation = running!.Value.Evaluation;
-        evaluation.RequireHome(when: !Note(HomeReason.OtherRows, !local.SharesView));
+        Require(!local.SharesView, HomeReason.OtherRows);
         List<ShardAccess>? accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
-        evaluation.RequireHome(when: !Note(HomeReason.NoKey, accesses is not null));
+        Require(accesses is not null, HomeReason.NoKey);
         return accesses!;
     }
 
@@ -78,15 +129,14 @@ internal sealed class DirectAdmission : ISpreadAccess
 
     public IShardedTransaction Begin(Transaction local, IsolationLevel isolation)
     {
-        Run run = running!.Value;
-        run.Limits.ExpectOthers();
-        IShardedTransaction? rows = Ticket.Coordinate(local, run.Block?.Id ?? run.Evaluation.Chance.NextUuid(), run.Block?.Parts ?? []);
-        run.Evaluation.RequireHome(when: !Note(HomeReason.OtherRows, rows is not null));
+        running!.Value.Limits.Watch();
+        IShardedTransaction? rows = Round.TryCoordinate(evaluation.Chance);
+        Require(rows is not null, HomeReason.OtherRows);
         return rows!;
     }
 
     /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
-    public long Draw(SequenceDef sequence, EvaluationContext evaluation)
+    public long Draw(SequenceDef sequence)
     {
         if (given is { } key && key.SequenceOid == sequence.Oid)
         {
@@ -94,12 +144,12 @@ internal sealed class DirectAdmission : ISpreadAccess
             return key.Value;
         }
 
-        return DrawNextAsync(sequence, evaluation).AsTask().GetAwaiter().GetResult().Value;
+        return DrawNextAsync(sequence).AsTask().GetAwaiter().GetResult().Value;
     }
 
     /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
-    public async ValueTask DrawAheadAsync(SequenceDef sequence, EvaluationContext evaluation) =>
-        given = await DrawNextAsync(sequence, evaluation).ConfigureAwait(false);
+    public async ValueTask DrawAheadAsync(SequenceDef sequence) =>
+        given = await DrawNextAsync(sequence).ConfigureAwait(false);
 
     /// <summary>Returns null when the home gives no value.</summary>
     public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>
@@ -107,28 +157,22 @@ internal sealed class DirectAdmission : ISpreadAccess
             ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
             : null;
 
-    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence, EvaluationContext evaluation)
+    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence)
     {
-        DrawnValue? value = running is not null && Drawn.Count < KeyedPlan.MostDraws
-            ? await DrawAsync(Ticket.Rows, sequence).ConfigureAwait(false)
+        DrawnValue? value = running?.Ticket is { } ticket && Drawn.Count < mostDrawn
+            ? await DrawAsync(ticket.Rows, sequence).ConfigureAwait(false)
             : null;
         evaluation.RequireHome(when: value is null);
         Drawn.Add(value!.Value);
         return value.Value;
     }
 
-    private bool Note(HomeReason reason, bool admits)
-    {
-        refusal ??= admits ? null : reason;
-        return admits;
-    }
-
     private bool HasTables(KeyedPlan keyed)
     {
         bool has = true;
-        foreach (SpreadTable table in keyed.WrittenTables)
+        foreach (SpreadTable table in keyed.Tables)
         {
-            has &= Ticket.Has(table, writes: true);
+            has &= Ticket.Has(table, writes: Array.IndexOf(keyed.WrittenTables, table) >= 0);
         }
 
         foreach (uint table in keyed.GlobalTables)
@@ -139,8 +183,7 @@ internal sealed class DirectAdmission : ISpreadAccess
         return has;
     }
 
-    /// <summary>One run of a client's statement.</summary>
-    /// <param name="Block">Null when the statement is a transaction by itself.</param>
-    public readonly record struct Run(
-        DirectStatement Statement, IDirectTicket Ticket, BlockState? Block, EvaluationContext Evaluation, DirectLimits Limits);
+    /// <summary>The running round, and what the session's catalog said at its start.</summary>
+    private readonly record struct Run(
+        IDirectTicket? Ticket, RoundTransaction Round, DirectLimits Limits, long CatalogVersion, bool AreWritesAudited);
 }

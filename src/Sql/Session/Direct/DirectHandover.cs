@@ -54,12 +54,12 @@ internal sealed class DirectHandover(
             return null;
         }
 
-        bool isDirect = BlockCommand.Of(prepared.Planned.Statement) is not null
+        bool isDirect = !StatementKinds.IsData(prepared.Planned.Statement)
             || (prepared.Planned.Plan is { IsOfMoment: false } && ReferenceEquals(prepared.ReadUnder, plans.Cache));
         if (prepared.Told?.IsDirect != isDirect)
         {
             uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];
-            ulong shape = DirectStatement.ShapeOf(prepared, prepared.Definitions);
+            ulong shape = DirectText.ShapeOf(prepared, prepared.Definitions);
             prepared.Told = new StatementText(new DirectText(prepared.Text, oids, shape), isDirect);
         }
 
@@ -156,7 +156,7 @@ internal sealed class DirectHandover(
         try
         {
             PreparedStatement again = Prepare("", text);
-            if (told is not null && DirectStatement.ShapeOf(again, definitions: 0) != text.Shape)
+            if (told is not null && DirectText.ShapeOf(again, definitions: 0) != text.Shape)
             {
                 // Definitions have changed since the description. Bind decides whether the result still fits.
                 again = Prepare("", text with { ParameterOids = told.ParameterOids });
@@ -202,12 +202,7 @@ internal sealed class DirectHandover(
         }
     }
 
-    private PreparedStatement Prepare(string name, DirectText text)
-    {
-        // The key is separate because the text is in standard form, whatever the settings say about backslashes.
-        string key = (text.Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
-        return preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
-    }
+    private PreparedStatement Prepare(string name, DirectText text) => preparer.Prepare(name, text.Sql, text.ParameterOids!, text.PlanKey);
 
     private void PrepareAgain(string name, DirectText text)
     {
@@ -215,7 +210,7 @@ internal sealed class DirectHandover(
         {
             PreparedStatement again = Prepare(name, text);
             again.Definitions = text.Definitions;
-            if (DirectStatement.ShapeOf(again, again.Definitions) != text.Shape)
+            if (DirectText.ShapeOf(again, again.Definitions) != text.Shape)
             {
                 throw ResultColumn.TypeChanged();
             }

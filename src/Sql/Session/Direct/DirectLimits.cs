@@ -1,14 +1,17 @@
 namespace Picodata.Sql;
 
 /// <summary>
-/// Limits how long a direct statement runs, and how long it waits for locks. No cancel reaches it, and no search for deadlocks sees its
-/// waits at other replicasets. So the home repeats a statement that exceeds either. Used by one thread at a time.
+/// Limits how long a direct round runs, and how long it waits for locks. No cancel reaches it, and no search for deadlocks sees its
+/// waits at other replicasets. So the home repeats a round that exceeds either. Used by one thread at a time.
 /// </summary>
-/// <param name="expire">Ends the statement.</param>
+/// <param name="expire">Ends the running statement.</param>
 internal sealed class DirectLimits(TimeProvider time, Action expire)
 {
+    /// <summary>Apart from lock waits. A block has less, because it has to reach the home before the lease can run out.</summary>
+    public static readonly TimeSpan LongestRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
+
     /// <summary>
-    /// For all waits of a statement. A transaction at the home holds its locks several times as long as a direct one. So with less
+    /// For all waits of a round. A transaction at the home holds its locks several times as long as a direct one. So with less
     /// patience, the waiters for a busy row would drive each other to the home.
     /// </summary>
     private static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(250);
@@ -19,27 +22,23 @@ internal sealed class DirectLimits(TimeProvider time, Action expire)
     private ITimer? timer;
     private TimeSpan limit, runLeft, waited;
     private long changedAt;
+    private volatile bool hasExpired;
 
     public bool HasWaited => waited > TimeSpan.Zero;
 
-    /// <summary>Begins a statement or its planning.</summary>
-    /// <param name="longest">Its time apart from lock waits.</param>
-    /// <param name="isBrief">It needs no timer as long as it stays on this replicaset.</param>
-    public void Begin(TimeSpan longest, bool isBrief = false)
-    {
-        (limit, waited) = (longest, TimeSpan.Zero);
-        if (!isBrief)
-        {
-            StartTimer();
-        }
-    }
+    /// <summary>The time may run out between two statements. The next one must not begin then.</summary>
+    public bool HasExpired => hasExpired;
 
-    /// <summary>The statement is going to wait for other replicasets.</summary>
-    public void ExpectOthers()
+    /// <summary>Begins a round or its planning. Brief work needs no timer, so the time counts from <see cref="Watch"/>.</summary>
+    public void Begin(TimeSpan longest) => (limit, waited, hasExpired) = (longest, TimeSpan.Zero, false);
+
+    /// <summary>What follows may take long.</summary>
+    public void Watch()
     {
         if (timer is null)
         {
-            StartTimer();
+            (runLeft, changedAt) = (limit, time.GetTimestamp());
+            timer = time.CreateTimer(_ => Expire(), null, limit, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -70,13 +69,13 @@ internal sealed class DirectLimits(TimeProvider time, Action expire)
         timer = null;
     }
 
-    private void StartTimer()
+    private void Expire()
     {
-        (runLeft, changedAt) = (limit, time.GetTimestamp());
-        timer = time.CreateTimer(_ => expire(), null, limit, Timeout.InfiniteTimeSpan);
+        hasExpired = true;
+        expire();
     }
 
-    /// <summary>The time since the statement last began to run or to wait.</summary>
+    /// <summary>The time since the round last began to run or to wait.</summary>
     private TimeSpan Lap()
     {
         long before = changedAt;

@@ -4,18 +4,18 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The sessions that act for those of other instances. They keep nothing of a client between statements, so clients with the same profile share them.
+/// The pool of <see cref="RentedSession"/>s. They keep nothing of a client between rounds, so clients with the same profile share them.
 ///
 /// A profile is MessagePack values: the id of who has logged in, the oid and the name of the database, then names and stored values of settings. Thread-safe.
 /// </summary>
 public sealed class DirectSessions
 {
-    /// <summary>Sessions that wait for a statement. With more, all are let go.</summary>
+    /// <summary>Sessions that wait for a round. With more, all are let go.</summary>
     private const int MostIdle = 512;
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
-    private readonly Dictionary<byte[], Stack<DirectSession>> idle = new(SameBytes.Instance);
+    private readonly Dictionary<byte[], Stack<RentedSession>> idle = new(SameBytes.Instance);
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int idleCount;
     private int rented;
@@ -23,12 +23,12 @@ public sealed class DirectSessions
 
     internal DirectSessions(SqlEngine engine) => this.engine = engine;
 
-    /// <summary>A session for one statement; null when the engine ends, or does not know the user or a setting.</summary>
+    /// <summary>A session for one round; null when the engine ends, or does not know the user or a setting.</summary>
     /// <param name="profile">What <see cref="ISqlSession.DirectProfile"/> has given; not changed any more.</param>
-    /// <param name="block">Null when the statement is a transaction by itself.</param>
-    public IDirectSession? Rent(byte[] profile, BlockState? block)
+    /// <param name="block">The client's open block; null for none.</param>
+    public RentedSession? Rent(byte[] profile, BlockState? block)
     {
-        DirectSession? session = Take(profile);
+        RentedSession? session = Take(profile);
         if (session?.TryEnter(block) == false)
         {
             session.GiveBack();
@@ -43,15 +43,12 @@ public sealed class DirectSessions
         SettingDef.TryFind(setting) is not ({ IsReadOnly: true } or { Name: "application_name" });
 
     /// <summary>
-    /// True when the session must answer each Parse itself. A profile names only settings that differ from their defaults.
+    /// True when the session must stamp a statement that it describes. A profile names only settings that differ from their defaults.
     /// A value that contains this name merely sends statements to the home.
     /// </summary>
-    public static bool SendsMetadata(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_query_metadata"u8) >= 0;
-
-    /// <summary>True when the session must stamp a statement that it describes. The test is as for <see cref="SendsMetadata"/>.</summary>
     public static bool InvalidatesStatements(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_stmt_invalidation"u8) >= 0;
 
-    /// <summary>A cheap test before <see cref="IDirectSession.ReaderOf"/>. False when only a primary may run the statement.</summary>
+    /// <summary>A cheap test before <see cref="KeyFinder.ReaderOf"/>. False when only a primary may run the statement.</summary>
     public static bool MayPreferReplica(ReadOnlySpan<byte> profile, string sql) =>
         profile.IndexOf("read_preference"u8) >= 0 || sql.Contains("read_preference", StringComparison.OrdinalIgnoreCase);
 
@@ -70,7 +67,7 @@ public sealed class DirectSessions
         return profile.ToArray();
     }
 
-    internal void GiveBack(byte[] profile, DirectSession session)
+    internal void GiveBack(byte[] profile, RentedSession session)
     {
         lock (gate)
         {
@@ -79,7 +76,7 @@ public sealed class DirectSessions
                 EndIdle();
             }
 
-            if (!idle.TryGetValue(profile, out Stack<DirectSession>? same))
+            if (!idle.TryGetValue(profile, out Stack<RentedSession>? same))
             {
                 idle.Add(profile, same = []);
             }
@@ -106,7 +103,7 @@ public sealed class DirectSessions
         }
     }
 
-    private DirectSession? Take(byte[] profile)
+    private RentedSession? Take(byte[] profile)
     {
         lock (gate)
         {
@@ -116,14 +113,14 @@ public sealed class DirectSessions
             }
 
             rented++;
-            if (idle.TryGetValue(profile, out Stack<DirectSession>? same) && same.TryPop(out DirectSession? kept))
+            if (idle.TryGetValue(profile, out Stack<RentedSession>? same) && same.TryPop(out RentedSession? kept))
             {
                 idleCount--;
                 return kept;
             }
         }
 
-        DirectSession? made = null;
+        RentedSession? made = null;
         try
         {
             return made = Open(profile);
@@ -137,7 +134,7 @@ public sealed class DirectSessions
         }
     }
 
-    private DirectSession? Open(byte[] profile)
+    private RentedSession? Open(byte[] profile)
     {
         var reader = new MsgPackReader(profile);
         (uint login, uint databaseOid, string database) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString());
@@ -149,7 +146,9 @@ public sealed class DirectSessions
 
         try
         {
-            return engine.State.Users.Find(login) is { } user ? DirectSession.Open(engine, user, databaseOid, database, profile, settings) : null;
+            return engine.State.Users.Find(login) is { } user
+                ? new RentedSession(new SessionCore(engine, new(user.Name, database), user, databaseOid, isRented: true), profile, settings)
+                : null;
         }
         catch (DbException)
         {
@@ -170,7 +169,7 @@ public sealed class DirectSessions
 
     private void EndIdle()
     {
-        foreach (DirectSession session in idle.Values.SelectMany(same => same))
+        foreach (RentedSession session in idle.Values.SelectMany(same => same))
         {
             session.Close();
         }

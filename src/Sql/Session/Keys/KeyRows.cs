@@ -207,7 +207,7 @@ internal sealed class KeyRows(
     /// </summary>
     private async ValueTask KeepPlacesAsync(TableDef table, bool isParent = false)
     {
-        evaluation.RequireHome(when: direct?.AdmitsKeyLocks(table, isParent) == false);
+        direct?.AdmitKeyLocks(table, isParent);
         while ((transaction.IsDirect || spread.IsSpread(table))
             && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
         {

@@ -67,7 +67,6 @@ internal sealed class RoutineHost(
 
     public void OpenCursor(string name, PlannedStatement declare, Datum[] parameters)
     {
-        evaluation.RequireHome();
         Wait(commands.Value.Cursors.DeclareAsync(
             (DeclareCursorStatement)declare.Statement with { Name = name }, declare.Variables!.Source, [], parameters, declare));
     }
@@ -90,9 +89,6 @@ internal sealed class RoutineHost(
         }
 
         transaction.Release(savepoint);
-
-        // The home might not have raised the error that a handler is about to catch.
-        evaluation.RequireHome(when: takesBack);
     }
 
     public void EndTransaction(bool commits, bool chains)
@@ -148,7 +144,6 @@ internal sealed class RoutineHost(
     private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
     {
         StackGuard.Check();
-        evaluation.RequireHome(when: !StatementKinds.IsData(planned.Statement) && planned.Statement is not SetStatement);
         if (planned.Statement is PrepareStatement or DeallocateStatement or DiscardStatement or ListenStatement or UnlistenStatement
             or DeclareCursorStatement { IsHold: true })
         {

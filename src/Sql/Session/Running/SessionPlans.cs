@@ -219,6 +219,7 @@ internal sealed class SessionPlans(
     {
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         counts.Count(SqlEvent.PlanMade);
+        work.DirectLimits?.Watch();
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
         var options = new BindOptions

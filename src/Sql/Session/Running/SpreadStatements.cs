@@ -67,6 +67,7 @@ internal sealed class SpreadStatements(
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
+        direct?.Require(!context.Motion.IsWished, HomeReason.Session);
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));

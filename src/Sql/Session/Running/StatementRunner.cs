@@ -287,7 +287,7 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            evaluation.RequireHome(when: direct?.Admits(planned, plan) == false);
+            direct?.Admit(plan, isNested: frame.Call is not null || planned.IsOfKey);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -344,7 +344,7 @@ internal sealed class StatementRunner(
     private ValueTask PrepareDrawsAsync(KeyedPlan keyed)
     {
         transaction.WaitsForOwners |= keyed.LeadingDraw == 0 || frame.Call is not null;
-        return transaction.WaitsForOwners ? default : direct!.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw), evaluation);
+        return transaction.WaitsForOwners ? default : direct!.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw));
     }
 
     /// <summary>Reports a successful run to the audit log and to monitoring.</summary>

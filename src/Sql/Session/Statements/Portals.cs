@@ -15,6 +15,9 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
     /// <summary>True when the statement of a portal is open and may return more rows.</summary>
     public bool HasRunning => frame.Running is not null;
 
+    /// <summary>True when a client could still use a portal: it has a name, or has not run to its end.</summary>
+    public bool HasUnfinished => byName.Count > (byName.GetValueOrDefault("") is { State: PortalState.Done } ? 1 : 0);
+
     public bool Contains(string name) => byName.ContainsKey(name);
 
     public Portal? TryFind(string name) => byName.GetValueOrDefault(name);

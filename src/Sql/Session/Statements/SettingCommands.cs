@@ -21,7 +21,7 @@ internal sealed class SettingCommands(
 
     string? ISettingsAccess.Get(string name)
     {
-        evaluation.RequireHome(when: evaluation.IsAway && !DirectSessions.Travels(name));
+        RequireKnown(name);
         return settings.TryGet(name) is null ? null : ShowValue(name);
     }
 
@@ -57,6 +57,7 @@ internal sealed class SettingCommands(
 
     public UtilityResult Show(ShowStatement show)
     {
+        RequireKnown(show.Name);
         if (show.Name == "all")
         {
             return new UtilityResult(
@@ -83,6 +84,7 @@ internal sealed class SettingCommands(
     {
         if (reset.Name == "all")
         {
+            evaluation.RequireHome();
             settings.ResetAll();
         }
         else
@@ -93,12 +95,15 @@ internal sealed class SettingCommands(
         return "RESET";
     }
 
+    /// <summary>A rented session lacks the settings that its client's profile leaves out.</summary>
+    private void RequireKnown(string name) =>
+        evaluation.RequireHome(when: evaluation.IsAway && (name == "all" || !DirectSessions.Travels(name)));
+
     /// <summary>Changes a setting for SET and set_config, and tells the client when that has no effect.</summary>
     private void ChangeSetting(string name, string? value, bool isLocal)
     {
         if (ModeOf(name, value) is { } mode)
         {
-            evaluation.RequireHome();
             control.SetModes(mode, false);
             return;
         }

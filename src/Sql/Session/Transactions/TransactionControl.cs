@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 
@@ -7,9 +8,9 @@ namespace Picodata.Sql;
 
 /// <summary>Begins and commits the transaction of a session: by commands such as BEGIN and COMMIT, and at the end of a message.</summary>
 internal sealed class TransactionControl(
-    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, PendingNotices notices,
-    StatementFrame frame, StatementRunner runner, Portals portals, ConstraintChecks constraints, TransactionUndo undo, DdlRunner ddl)
-    : ITransactionEnd
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
+    PendingNotices notices, StatementFrame frame, StatementRunner runner, Portals portals, ConstraintChecks constraints,
+    TransactionUndo undo, DdlRunner ddl) : ITransactionEnd
 {
     /// <summary>True when only the answer follows the running statement in its message.</summary>
     public bool IsLast { get; set; }
@@ -125,7 +126,10 @@ internal sealed class TransactionControl(
         TransactionCharacteristics old = transaction.Modes;
         var next = new TransactionCharacteristics(
             modes.Isolation ?? old.IsolationName, modes.IsReadOnly ?? old.IsReadOnly, modes.IsDeferrable ?? old.IsDeferrable);
-        if (!next.IsReadOnly && engine.IsStandby)
+
+        // A direct block carries only whether it is read-only, and only from its beginning.
+        evaluation.RequireHome(when: transaction.HasBegun || next with { IsReadOnly = old.IsReadOnly } != old);
+        if (!next.IsReadOnly && engine.IsStandby && !transaction.IsDirect)
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"cannot set transaction read-write mode {engine.ReadOnlyPlace()}",

@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using System.Text;
 using Npgsql;
 using Xunit;
+using static Picodata.EndToEnd.Cluster.RawRounds;
 
 namespace Picodata.EndToEnd.Cluster;
 
@@ -10,9 +10,6 @@ namespace Picodata.EndToEnd.Cluster;
 [Trait("speed", "slow")]
 public sealed class DirectProtocolTests(DirectCluster cluster)
 {
-    private static readonly byte[] Sync = Message('S'), Execute = Message('E', Text(""), Int32(0)), Describe = Message('D', Text("P"));
-    private static readonly byte[] DescribeStatement = Message('D', Text("S"));
-
     [Theory]
     [InlineData("i1")]
     [InlineData("i2")]
@@ -143,7 +140,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             return await cluster.CountAsync() > before;
         });
 
-        Task<string> AskAsync(byte[] round) => DirectProtocolTests.AskAsync(client, round, limit.Token);
+        Task<string> AskAsync(byte[] round) => RawRounds.AskAsync(client, round, limit.Token);
     }
 
     [Theory]
@@ -218,64 +215,6 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         Assert.False(await IsDirectAsync());
     }
 
-    private static byte[] Text(string text) => Encoding.UTF8.GetBytes(text + "\0");
-
-    private static byte[] Int32(int value)
-    {
-        byte[] bytes = new byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
-        return bytes;
-    }
-
-    private static byte[] Message(char type, params byte[][] parts) => [(byte)type, .. Int32(4 + parts.Sum(part => part.Length)), .. parts.SelectMany(part => part)];
-
-    private static byte[] Query(string sql) => Message('Q', Text(sql));
-
-    private static byte[] Parse(string name, string sql) => Message('P', Text(name), Text(sql), [0, 0]);
-
-    /// <summary>The first of the two rounds in which lib/pq runs a statement with parameters.</summary>
-    private static byte[] Described(string sql) => [.. Parse("", sql), .. DescribeStatement, .. Sync];
-
-    private static byte[] Bind(string name) => Message('B', Text(""), Text(name), new byte[6]);
-
-    private static byte[] Bind(string name, string value, bool isBinary = false) =>
-        Message('B', Text(""), Text(name), [0, 0, 0, 1], Int32(value.Length), Encoding.UTF8.GetBytes(value), [0, 1, 0, (byte)(isBinary ? 1 : 0)]);
-
-    /// <summary>The types and bodies of the messages before the next ReadyForQuery.</summary>
-    private static async Task<string> AskAsync(RawClient client, byte[] round, CancellationToken cancel)
-    {
-        await client.SendAsync(round, cancel);
-        var answer = new StringBuilder();
-        while (await client.ReadAsync(cancel) is (not 'Z' and var type, var body))
-        {
-            answer.Append(type).Append(Encoding.Latin1.GetString(body));
-        }
-
-        return answer.ToString();
-    }
-
-    /// <summary>How many ReadyForQuery these messages get.</summary>
-    private static int Ends(ReadOnlySpan<byte> messages) =>
-        messages.IsEmpty ? 0 : (messages[0] is (byte)'Q' or (byte)'S' ? 1 : 0) + Ends(messages[(1 + BinaryPrimitives.ReadInt32BigEndian(messages[1..]))..]);
-
-    /// <summary>All messages of the answers, each with the number of its round.</summary>
-    private async Task<List<string>> TalkAsync(string instance, string table, string setting, (bool IsDirect, byte[] Round)[] rounds)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using RawClient client = await RawClient.ConnectAsync(cluster.Processes[instance], limit.Token);
-        await client.LogInAsync($"raw_{table}", "Passw0rd", limit.Token);
-        var answers = new List<string>();
-        foreach ((int number, byte[] round) in rounds.Select(round => round.Round).Prepend(Query($"SET direct_statements = {setting}")).Index())
-        {
-            await client.SendAsync(round, limit.Token);
-            for (int ends = Ends(round); ends > 0;)
-            {
-                (char type, byte[] body) = await client.ReadAsync(limit.Token);
-                answers.Add($"{number} {type} {Encoding.Latin1.GetString(body)}");
-                ends -= type == 'Z' ? 1 : 0;
-            }
-        }
-
-        return answers;
-    }
+    private Task<List<string>> TalkAsync(string instance, string table, string setting, (bool IsDirect, byte[] Round)[] rounds) =>
+        RawRounds.TalkAsync(cluster.Processes[instance], $"raw_{table}", setting, rounds.Select(round => round.Round));
 }

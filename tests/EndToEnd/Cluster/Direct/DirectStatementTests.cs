@@ -89,7 +89,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         (object? Value, bool IsDirect) told = default;
         await cluster.Processes.UntilAsync("it is direct", async () => (told = await cluster.TellAsync(client, same)).IsDirect);
 
-        Assert.Equal(true, told.Value);
+        Assert.Equal((true, true), (told.Value, await RunAsync(client, "SELECT now() = 'now'")));
         await RunAsync(client, "BEGIN");
         Assert.Equal((true, true), (await RunAsync(client, same), await RunAsync(client, same)));
     }

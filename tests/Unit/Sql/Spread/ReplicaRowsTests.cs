@@ -152,13 +152,20 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
     private async Task<bool> RunsAsync(string sql, Func<Task>? afterPlanning = null)
     {
         byte[] profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
-        IDirectSession session = places.Engines["owner1"].Direct.Rent(profile, block: null)!;
+        RentedSession session = places.Engines["owner1"].Direct.Rent(profile, block: null)!;
         try
         {
-            IDirectTicket ticket = replica.Begin();
-            DirectStatement statement = (await session.PlanAsync(new DirectText(sql, [])))!;
-            await (afterPlanning?.Invoke() ?? Task.CompletedTask);
-            return await session.RunAsync(statement, [], ticket, new TextOutput(places.Bench.Session()));
+            RoundOutcome outcome = await session.RunAsync(new RoundTerms(replica.Begin(), []), async () =>
+            {
+                var output = new TextOutput(session.Sql);
+                await session.Sql.ParseAsync("", sql, [], default);
+                IPortal portal = await session.Sql.BindAsync("", "", [], [], default);
+                output.RowDescription(portal.Columns!);
+                await (afterPlanning?.Invoke() ?? Task.CompletedTask);
+                await session.Sql.ExecuteAsync(portal, 0, output, default);
+                await session.Sql.SyncAsync(output, default);
+            });
+            return outcome.Refusal is null;
         }
         finally
         {

@@ -1,0 +1,25 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>Gathers the answer of a round in a rented session. Nothing goes out before the round's end, so its size is limited.</summary>
+internal sealed class HeldOutput(FrameWriter writer, RentedSession session) : FrameOutput(writer)
+{
+    private const int MostBytes = 64 * 1024;
+
+    /// <summary>Leaves the round to the home if its answer has become too large.</summary>
+    public void CheckSize()
+    {
+        if (PendingBytes > MostBytes)
+        {
+            throw session.Refuse(HomeReason.TooLong);
+        }
+    }
+
+    public override ValueTask FlushAsync(CancellationToken cancel) => throw session.Refuse(HomeReason.TooLong);
+
+    /// <summary>The client's own session has to know what the client was told.</summary>
+    public override void ParameterStatus(string name, string value) => throw session.Refuse(HomeReason.Command);
+
+    public override ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel) => throw session.Refuse(HomeReason.Command);
+}

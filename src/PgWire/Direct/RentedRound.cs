@@ -1,0 +1,61 @@
+using Picodata.Core;
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>Gives the client's messages of one request to the session that was rented for it.</summary>
+internal sealed class RentedRound(RentedSession session, DirectRequest request)
+{
+    /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
+    private const int BriefStatements = 8;
+
+    private ulong shape;
+
+    /// <param name="rows">Null when the round needs none.</param>
+    /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
+    public async ValueTask<DirectReply> RunAsync(IDirectRows? rows, CancellationToken lost)
+    {
+        IDirectTicket? ticket = rows?.Begin();
+        if ((ticket?.WaitForChanges(request.Spaces)
+            ?? (request.Bucket is { } bucket ? ticket?.WaitForPrepared(request.Spaces, bucket) : null)) is { } obstacle)
+        {
+            await obstacle.ConfigureAwait(false);
+            await PoolThread.Anew;
+            ticket = rows!.Begin();
+        }
+
+        using var writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
+        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost);
+        RoundOutcome outcome = await session.RunAsync(terms, () => RunMessagesAsync(writer)).ConfigureAwait(false);
+        return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
+        {
+            Reason = outcome.Refusal ?? default,
+            Drawn = outcome.Drawn,
+            Block = outcome.Block,
+            End = outcome.End,
+            Shape = shape,
+        };
+    }
+
+    private async ValueTask RunMessagesAsync(FrameWriter writer)
+    {
+        var output = new HeldOutput(writer, session);
+        var messages = new SessionMessages(session.Sql, writer, output);
+        int statements = 0;
+        for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
+        {
+            ValueTask handling = messages.HandleAsync(type, body);
+            bool hasWaited = !handling.IsCompleted;
+            await handling.ConfigureAwait(false);
+            output.CheckSize();
+
+            // The thread that has ended a wait may serve others too.
+            if (type == (byte)'E' && (++statements == BriefStatements || hasWaited) && rest.Span is not [(byte)'S', ..])
+            {
+                await PoolThread.Anew;
+            }
+        }
+
+        shape = request.OnlyDescribes ? DirectText.ShapeOf(session.Sql.GetStatement(""), definitions: 0) : 0;
+    }
+}

@@ -1,0 +1,183 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>Where a round is going to run.</summary>
+/// <param name="Refusal">Not null when the home has to run it, unless <see cref="Replica"/> does.</param>
+internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Refusal = null)
+{
+    /// <summary>Null when the round needs no rows, so that the client's instance runs it.</summary>
+    public DirectOwner? Owner { get; init; }
+
+    /// <summary>Is asked first (docs/internals/replica-reads.md). Null for most rounds.</summary>
+    public DirectOwner? Replica { get; init; }
+
+    /// <summary>The record of such rounds' failures. Null for a description, and for a round without an owner.</summary>
+    public DirectBackoff? Backoff { get; init; }
+
+    public bool BeginsBlock { get; init; }
+}
+
+/// <summary>
+/// Chooses the instance that runs a round, by its first key (docs/internals/direct.md). A wrong choice costs only time. Thread-safe.
+/// </summary>
+internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
+{
+    /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
+    /// <param name="ofScripts">The client's own record for Query messages with several statements, whose plans are not kept.</param>
+    public async ValueTask<RoundRoute> FindAsync(DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts)
+    {
+        if (!draws.HasRoom || places.Sessions?.Rent(request.Profile, request.Block) is not { } session)
+        {
+            return new RoundRoute(request, draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
+        }
+
+        try
+        {
+            KeyFinder keys = session.Keys;
+            foreach (RoundStep step in round.Steps)
+            {
+                if ((await keys.AddAsync(step.Text).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
+                {
+                    return new RoundRoute(request, refusal);
+                }
+            }
+
+            if (round.OnlyDescribes)
+            {
+                return RouteOfDescription(keys, request);
+            }
+
+            DirectBackoff BackoffOf(DirectStatement lead) =>
+                IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
+
+            // The bucket may depend on a sequence.
+            if (keys.Found is [{ DrawsKey: true } insert] && places.OwnRows is { } rows && BackoffOf(insert).TryRoute()
+                && (insert.Drawn = await keys.DrawAsync(insert, rows).ConfigureAwait(false)) is { } value)
+            {
+                draws.Pending.Add(value);
+            }
+
+            RoundRoute route = RouteOf(keys, request, round.Steps[^1].Text.Sql, out DirectStatement? first);
+            return route with { BeginsBlock = keys.BeginsBlock, Backoff = first is null ? null : BackoffOf(first) };
+        }
+        catch (Exception failure)
+        {
+            logger.LogError(failure, "internal error while routing a statement");
+            return new RoundRoute(request, HomeReason.Error);
+        }
+        finally
+        {
+            session.GiveBack();
+        }
+    }
+
+    private static bool IsAlone(KeyFinder keys) => keys is { Found.Count: 1, HasCommands: false };
+
+    /// <summary>Gives the statement that was found last its parameters.</summary>
+    private static HomeReason? Bind(RentedSession session, ReadOnlySpan<byte> binding)
+    {
+        try
+        {
+            if (session.Keys.Found is [.., { Parameters: null } statement] && !binding.IsEmpty)
+            {
+                var message = new MessageParser(binding);
+                statement.Parameters = BindMessage.Read(ref message, statement, session.Sql.Types).Parameters;
+            }
+
+            return null;
+        }
+        catch (DbException)
+        {
+            return HomeReason.Error;
+        }
+    }
+
+    /// <summary>Only the holder of a lease answers, because only its definitions are known to be current.</summary>
+    private RoundRoute RouteOfDescription(KeyFinder keys, DirectRequest request)
+    {
+        // The home keeps a literal such as 'now' from Parse until Bind.
+        if (keys.Found is not [{ IsOfMoment: false } statement])
+        {
+            return new RoundRoute(request, keys.Found is [] ? HomeReason.Command : HomeReason.Function);
+        }
+
+        DirectOwner? holder = places.Nearest is { IsHere: true } here ? here
+            : statement.Replicaset is { } placed ? places.PrimaryOf(placed)
+            : LastOwnerOf(request.Block) ?? places.Nearest ?? places.AnyOwner;
+        return new RoundRoute(request, holder is null ? HomeReason.Unavailable : null) { Owner = holder };
+    }
+
+    /// <param name="lead">The statement that has decided the place; null when the round has only commands.</param>
+    private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, string lastText, out DirectStatement? lead)
+    {
+        lead = null;
+        bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = false;
+        if (keys.Found is [])
+        {
+            return new RoundRoute(request, inBlock ? null : HomeReason.Command);
+        }
+
+        (DirectOwner? owner, int? bucket, HomeReason? refusal) = (null, null, null);
+        foreach (DirectStatement statement in keys.Found)
+        {
+            mayWrite |= statement.MayWrite;
+            if (statement.Tables.Length == 0)
+            {
+                continue;
+            }
+
+            int? its = keys.BucketOf(statement);
+            IReadOnlyList<ShardAccess> several = its is not null || statement is { DrawsKey: true, Drawn: null }
+                ? []
+                : keys.AccessesOf(statement);
+            DirectOwner? found = its is { } only ? OwnerOf(statement.Tables[0], only) : OwnerOf(several);
+            refusal ??= found is not null ? null : its is null && several.Count == 0 ? HomeReason.NoKey : HomeReason.HomeBucket;
+
+            // This instance coordinates if it has some of the rows.
+            (lead, owner, bucket) = lead is null || (found, owner) is ({ IsHere: true }, { IsHere: false })
+                ? (statement, found, its)
+                : (lead, owner, bucket);
+        }
+
+        if (lead is null)
+        {
+            lead = keys.Found.Find(statement => statement.MayUseRows) ?? keys.Found[0];
+            owner = OwnerWithoutKey(lead, inBlock, request.Block);
+            refusal = owner is null ? HomeReason.NoTable : null;
+        }
+
+        // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
+        bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && DirectSessions.MayPreferReplica(request.Profile, lastText);
+        uint[] spaces = keys.Found.Count == 1 ? lead.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
+        request = request with { Spaces = spaces, Bucket = bucket, Drawn = lead.Drawn, MayCommit = mayWrite && !inBlock };
+        return new RoundRoute(request, refusal)
+        {
+            Owner = owner,
+            Replica = mayBeStale && keys.ReaderOf(lead) is not Reader.Leader and var reader
+                ? places.ReplicaOf(lead.Tables[0], bucket!.Value, reader)
+                : null,
+        };
+    }
+
+    /// <summary>A statement without spread tables goes where that costs least. Returns null for the home.</summary>
+    private DirectOwner? OwnerWithoutKey(DirectStatement statement, bool inBlock, BlockState? block) =>
+        !inBlock && !statement.MayUseRows ? null
+        : statement.Replicaset is { } placed ? places.PrimaryOf(placed)
+        : places.Nearest is { IsHere: true } here ? here
+        : LastOwnerOf(block) ?? places.Nearest;
+
+    /// <summary>This instance if it has one of the buckets, and otherwise the first one's owner. Null if the home has one.</summary>
+    private DirectOwner? OwnerOf(IReadOnlyList<ShardAccess> accesses)
+    {
+        DirectOwner?[] owners = [.. accesses.Select(access => OwnerOf(access.Table, access.Bucket))];
+        return owners.Contains(null) ? null : Array.Find(owners, owner => owner!.IsHere) ?? owners.FirstOrDefault();
+    }
+
+    private DirectOwner? OwnerOf(SpreadTable table, int bucket) =>
+        table.Replicaset is { } placed ? places.PrimaryOf(placed) : places.OwnerOf(table.Tier, bucket);
+
+    private DirectOwner? LastOwnerOf(BlockState? block) => block?.Parts is [.., var last] ? places.Find(last.Owner) : null;
+}

@@ -1,0 +1,52 @@
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>A statement that may run at another replicaset than the home, as a <see cref="KeyFinder"/> has planned it.</summary>
+public sealed class DirectStatement : IPreparedStatement
+{
+    internal DirectStatement(CachedPlan plan, Datum[]? parameters) => (Plan, Parameters) = (plan, parameters);
+
+    /// <inheritdoc/>
+    public string Name => "";
+
+    /// <inheritdoc/>
+    public IReadOnlyList<SqlType> ParameterTypes => Plan.ParameterTypes;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ResultColumn>? Columns => Plan.Columns;
+
+    /// <summary>Null until it is bound. A statement of the simple protocol is bound to its literals.</summary>
+    public Datum[]? Parameters { get; set; }
+
+    /// <summary>The value that was drawn for its key. Set it before asking for the bucket.</summary>
+    public DrawnValue? Drawn { get; set; }
+
+    /// <inheritdoc cref="KeyedPlan.Tables"/>
+    public SpreadTable[] Tables => Plan.Keyed!.Tables;
+
+    /// <summary>Where its spread tables are placed, or its database if it has no such tables. Null when they are not.</summary>
+    public string? Replicaset => Tables is [var first, ..] ? first.Replicaset : Plan.Catalog.Catalog.Database.Replicaset;
+
+    /// <summary>False when it neither reads a table nor calls a stored function.</summary>
+    public bool MayUseRows => Spaces.Length > 0 || Plan.CallsRoutines;
+
+    /// <inheritdoc cref="KeyedPlan.Spaces"/>
+    public uint[] Spaces => Plan.Keyed!.Spaces;
+
+    /// <summary>It may write or lock rows, also through its functions.</summary>
+    public bool MayWrite => Plan.Keyed!.Writes || Plan.CallsWriters;
+
+    /// <summary>True when a sequence gives a part of its key.</summary>
+    public bool DrawsKey => Plan.Keyed!.SequenceOid != 0;
+
+    /// <inheritdoc cref="CachedPlan.IsOfMoment"/>
+    public bool IsOfMoment => Plan.IsOfMoment;
+
+    /// <summary>The record of its plan's failed runs.</summary>
+    public DirectBackoff Backoff => Plan.Backoff;
+
+    internal CachedPlan Plan { get; }
+}

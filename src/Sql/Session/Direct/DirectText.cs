@@ -1,0 +1,40 @@
+namespace Picodata.Sql;
+
+/// <summary>The text of a statement, with what its client has said or was told about it.</summary>
+/// <param name="ParameterOids">0 where a type is left open; null for the simple protocol.</param>
+/// <param name="Shape">The <see cref="ShapeOf"/> that the client relies on; 0 when it was told none.</param>
+public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape = 0)
+{
+    /// <summary>Characters. Longer statements run at the home.</summary>
+    public const int Longest = 4096;
+
+    /// <summary>The <see cref="DefinitionStamp"/> that an even shape carries in its upper half; else 0.</summary>
+    internal uint Definitions => Shape % 2 == 0 ? (uint)(Shape >> 32) : 0;
+
+    /// <summary>A text with backslashes has a key of its own, because it is in standard form whatever the settings say.</summary>
+    internal string PlanKey => (Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(Sql, ParameterOids ?? []);
+
+    /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
+    /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
+    public static ulong ShapeOf(IPreparedStatement statement, uint definitions)
+    {
+        ulong hash = 14695981039346656037;
+        void Add(uint value) => hash = (hash ^ value) * 1099511628211;
+
+        for (int i = 0; i < statement.ParameterTypes.Count; i++)
+        {
+            Add(statement.ParameterTypes[i].Oid);
+        }
+
+        for (int i = 0; i < statement.Columns?.Count; i++)
+        {
+            Add(statement.Columns[i].Type.Oid);
+            foreach (char letter in statement.Columns[i].Name)
+            {
+                Add(letter);
+            }
+        }
+
+        return definitions == 0 ? hash | 1 : ((ulong)definitions << 32) | ((uint)hash << 1);
+    }
+}

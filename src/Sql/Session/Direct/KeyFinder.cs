@@ -1,0 +1,165 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Finds the buckets of a round's statements, so that the client's instance can choose where it runs (docs/internals/direct.md).
+/// It plans with this instance's definitions, which may be old. So all its results are guesses.
+/// </summary>
+public sealed class KeyFinder
+{
+    private readonly SessionCore core;
+    private readonly SessionPlans plans;
+    private readonly StatementRights rights;
+    private bool hasPlanned;
+
+    internal KeyFinder(SessionCore core, SessionPlans plans, StatementRights rights) =>
+        (this.core, this.plans, this.rights) = (core, plans, rights);
+
+    /// <summary>The statements with a plan, in their order.</summary>
+    public List<DirectStatement> Found { get; } = [];
+
+    /// <summary>True when there are other statements too.</summary>
+    public bool HasCommands { get; private set; }
+
+    /// <summary>True when one of these begins a block.</summary>
+    public bool BeginsBlock { get; private set; }
+
+    /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known.</summary>
+    public async ValueTask<HomeReason?> AddAsync(DirectText text)
+    {
+        // The session would take the text of an unnamed statement for one in standard form.
+        if (text.Sql.Length > DirectText.Longest || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
+        {
+            return HomeReason.Command;
+        }
+
+        try
+        {
+            if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
+                && (plans.KeptPlan()?.Plan ?? await PlanAsync(null).ConfigureAwait(false)) is { WantsConstants: false } plan
+                && plans.TryTakeLiterals(plan, out Datum[] literals))
+            {
+                return Add(plan, literals);
+            }
+
+            string key = text.PlanKey;
+            return plans.Find(key) is { HasOldStatistics: false } kept
+                ? Add(kept, text.ParameterOids is null ? [] : null)
+                : await AddParsedAsync(text, key).ConfigureAwait(false);
+        }
+        catch (Exception wrong) when (HomeReasons.Of(wrong) is { } reason)
+        {
+            return core.Evaluation.NeedsHome ? HomeReason.Function : reason;
+        }
+    }
+
+    /// <summary>Draws the value that a statement's key needs. Null when the home has to do that, or would refuse the statement.</summary>
+    public async ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows)
+    {
+        SequenceDef sequence;
+        try
+        {
+            // A statement that the home would refuse must not use up a value.
+            core.Login.Recognize();
+            rights.Check(statement.Plan);
+            sequence = core.Sequences.FindToDraw(statement.Plan.Keyed!.SequenceOid);
+        }
+        catch (DbException)
+        {
+            return null;
+        }
+
+        // With CACHE 1 the home could often not use the value for a row of its own buckets, which would leave a gap.
+        return sequence.Cache > 1 ? await DirectAdmission.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
+    }
+
+    /// <summary>Null unless the parameters name exactly one bucket.</summary>
+    public int? BucketOf(DirectStatement statement) =>
+        statement.Plan.Keyed!.BucketOf(statement.Parameters!, core.Evaluation, statement.Drawn?.Value);
+
+    /// <summary>All buckets that the parameters name. Empty when the statement may read others too.</summary>
+    public IReadOnlyList<ShardAccess> AccessesOf(DirectStatement statement) =>
+        statement.Plan.Keyed!.AccessesOf(statement.Parameters!, core.Evaluation, statement.Drawn?.Value) ?? [];
+
+    /// <summary>By the statement's option, or else the session's setting. One that may write or draw needs the leader.</summary>
+    public Reader ReaderOf(DirectStatement statement)
+    {
+        try
+        {
+            return statement.MayWrite || statement.Plan.Keyed!.Draws ? Reader.Leader : Enum.Parse<Reader>(
+                ReadPreference.Of(statement.Plan.Statement, statement.Parameters!) ?? core.Settings.Get("read_preference"),
+                ignoreCase: true);
+        }
+        catch (DbException)
+        {
+            return Reader.Leader; // The value is invalid.
+        }
+    }
+
+    internal void Clear()
+    {
+        Found.Clear();
+        core.Work.DirectLimits!.End();
+        (HasCommands, BeginsBlock, hasPlanned) = (false, false, false);
+    }
+
+    private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
+    {
+        if (plan.Keyed is not { } keyed)
+        {
+            return plan.Obstacle?.Reason ?? HomeReason.Command;
+        }
+
+        Found.Add(new DirectStatement(plan, parameters));
+        return parameters is not null && parameters.Length != plan.ParameterTypes.Count ? HomeReason.Error : keyed.LikelyRefusal;
+    }
+
+    private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string key)
+    {
+        IReadOnlyList<Statement> script = SqlParser.ParseScript(text.Sql);
+        foreach (Statement statement in script)
+        {
+            if (!StatementKinds.IsData(statement))
+            {
+                HasCommands = true;
+                BeginsBlock |= statement is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
+                continue;
+            }
+
+            var planned = new PlannedStatement(
+                statement, plans.Declared(text.ParameterOids ?? [], statement), script.Count == 1 ? key : null);
+            if (Add((await PlanAsync(planned).ConfigureAwait(false))!, text.ParameterOids is null ? [] : null) is { } reason)
+            {
+                return reason;
+            }
+        }
+
+        return script.Count > 1 && text.ParameterOids is not null ? HomeReason.Error : null;
+    }
+
+    /// <param name="planned">Null for the text that was normalized last. The result is null if that has an error.</param>
+    private async ValueTask<CachedPlan?> PlanAsync(PlannedStatement? planned)
+    {
+        if (!hasPlanned)
+        {
+            hasPlanned = true;
+            core.Work.DirectLimits!.Begin(DirectLimits.LongestRun);
+            await PoolThread.Anew;
+        }
+
+        core.Work.Begin(null);
+        try
+        {
+            return planned is null ? plans.NormalizedPlan()?.Plan : plans.PlanOf(planned);
+        }
+        finally
+        {
+            core.Work.End();
+        }
+    }
+}

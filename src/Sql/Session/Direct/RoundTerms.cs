@@ -1,0 +1,33 @@
+namespace Picodata.Sql;
+
+/// <summary>What a round may do in a <see cref="RentedSession"/>.</summary>
+/// <param name="Ticket">Taken before the round is planned. Null when the round may use no rows.</param>
+/// <param name="Prepared">The client's prepared statements that the round names.</param>
+/// <param name="MayCommit">False when the client's instance would have the round repeated after a lost answer.</param>
+/// <param name="Drawn">The value that the client's instance has drawn for a key.</param>
+/// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
+public readonly record struct RoundTerms(
+    IDirectTicket? Ticket, IReadOnlyList<(string Name, DirectText Text)> Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
+    CancellationToken Lost = default);
+
+/// <summary>What a round has left.</summary>
+/// <param name="Refusal">Not null when the round was taken back, and the home has to run it.</param>
+public readonly record struct RoundOutcome(HomeReason? Refusal)
+{
+    /// <summary>The values that it has drawn from sequences, also if it was taken back.</summary>
+    public DrawnValue[] Drawn { get => field ?? []; init; }
+
+    /// <summary>The block that it has begun or continued; null for none.</summary>
+    public BlockState? Block { get; init; }
+
+    /// <summary>The client's instance still has to do this to <see cref="Block"/>.</summary>
+    public BlockEnd End { get; init; }
+}
+
+/// <summary>How a round has ended its block.</summary>
+public enum BlockEnd
+{
+    None,
+    Commit,
+    Rollback,
+}

@@ -1,0 +1,119 @@
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Unit.Golden;
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>A round in a rented session takes effect as a whole or not at all. The ticket here admits everything.</summary>
+public sealed class RentedSessionTests : IAsyncLifetime
+{
+    private const string Add = "update t set n = n + 1 where id = 1";
+
+    private static readonly byte[] Profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+
+    private SpreadPlaces places = null!;
+    private SqlClient admin = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        places = await SpreadPlaces.OpenAsync(2);
+        admin = new SqlClient(places.Bench.Session());
+        await admin.RunAsync("create table t (id int primary key, n int); insert into t values (1, 0)");
+        await places.Coordinator.MoveAsync(places.Bench.Engine.SpreadTables.Single(), [.. Enumerable.Range(1, 3000)], "owner1", default);
+        await places.CopyGlobalAsync("owner1");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await admin.DisposeAsync();
+        await places.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData($"{Add}; {Add}", true, null, 2)]
+    [InlineData(Add, false, HomeReason.Unavailable, 0)]
+    [InlineData($"{Add}; commit; {Add}", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; commit; select 1 / 0", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; rollback; set local work_mem = '8MB'", true, HomeReason.Unavailable, 0)]
+    [InlineData($"{Add}; begin", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; lock table t", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; set work_mem = '8MB'", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; reset all", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; show application_name", true, HomeReason.Command, 0)]
+    [InlineData($"{Add}; select pg_backend_pid()", true, HomeReason.Function, 0)]
+    [InlineData($"{Add}; select 1 / (n - 1) from t where id = 1", true, HomeReason.Error, 0)]
+    public async Task A_round_is_committed_only_at_its_end(string script, bool mayCommit, HomeReason? refusal, int stored)
+    {
+        Assert.Equal(refusal, (await RunAsync(script, null, new OpenTicket(), mayCommit)).Refusal);
+
+        var output = new TextOutput(places.Bench.Session());
+        await RunAsync("select n from t where id = 1", null, new OpenTicket(), output: output);
+        Assert.Contains($"\n{stored}\n", output.Take());
+    }
+
+    [Fact]
+    public async Task A_block_carries_its_settings_and_savepoints_from_round_to_round()
+    {
+        BlockState? block = (await RunAsync("begin read only; savepoint a; set local lock_timeout = 70", null)).Block;
+        block = (await RunAsync("savepoint b; savepoint c", block)).Block;
+        block = (await RunAsync("release c; set local lock_timeout = 80", block)).Block;
+
+        Assert.True(block!.IsReadOnly);
+        Assert.Equal([("a", 0), ("b", 1)], block.Savepoints.Select(savepoint => (savepoint.Name, savepoint.Settings)));
+        Assert.Equal(["70", "80"], block.Settings.Select(setting => setting.Value));
+        Assert.Equal(BlockEnd.Commit, (await RunAsync("commit", block)).End);
+        Assert.Equal(BlockEnd.Rollback, (await RunAsync("rollback; set local lock_timeout = 1; commit", block)).End);
+    }
+
+    [Theory]
+    [InlineData("set local lock_timeout = 70; savepoint a")]
+    [InlineData("savepoint a; rollback to a")]
+    [InlineData("set transaction read only")]
+    [InlineData("commit and chain")]
+    [InlineData("commit; begin isolation level serializable")]
+    [InlineData("set local direct_statements = off")]
+    [InlineData("select n from t where id = 1")]
+    public async Task What_a_block_cannot_carry_is_left_to_the_home(string script)
+    {
+        BlockState? block = (await RunAsync("begin", null)).Block;
+
+        Assert.Equal(HomeReason.Command, (await RunAsync(script, block)).Refusal);
+        Assert.Empty((await RunAsync("begin", null)).Block!.Settings);
+    }
+
+    private async Task<RoundOutcome> RunAsync(
+        string script, BlockState? block, IDirectTicket? ticket = null, bool mayCommit = true, TextOutput? output = null)
+    {
+        RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, block)!;
+        try
+        {
+            return await session.RunAsync(
+                new RoundTerms(ticket, [], mayCommit), () => session.Sql.SimpleQueryAsync(script, output ?? new(session.Sql), default));
+        }
+        finally
+        {
+            session.GiveBack();
+        }
+    }
+
+    private sealed class OpenTicket : IDirectTicket
+    {
+        public IDirectRows Rows => null!;
+
+        public long? Version => 1;
+
+        public bool Has(SpreadTable table, bool writes) => true;
+
+        public bool HasCopy(uint spaceId, bool locksKeys) => true;
+
+        public bool Admits(SpreadTable table, int bucket) => true;
+
+        public Task? WaitForChanges(uint[] spaces) => null;
+
+        public Task? WaitForPrepared(uint[] spaces, int bucket) => null;
+
+        public ValueTask<long?> CommitAsync(Transaction transaction) => new(transaction.Commit());
+    }
+}
