@@ -68,13 +68,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             Traces.Current = span;
         }
 
-        var request = new DirectRequest(session.Profile, round.Messages, block?.State)
-        {
-            Prepared = round.Prepared,
-            OnlyDescribes = round.OnlyDescribes,
-        };
-        RoundRoute route = await direct.Router.FindAsync(round, request, Draws, scriptBackoff).ConfigureAwait(false);
-        DirectReply reply = await FollowAsync(route, session).ConfigureAwait(false);
+        DirectReply reply = await SendAsync(round, session).ConfigureAwait(false);
         if (reply is { Block: { } open, End: BlockEnd.None })
         {
             NoteStep(session.Profile, open, text);
@@ -145,14 +139,27 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         block = null;
     }
 
-    /// <summary>Sends a round along its route, unless earlier ones have failed there.</summary>
-    private async ValueTask<DirectReply> FollowAsync(RoundRoute route, RestingSession session)
+    /// <summary>Finds the route of a round and follows it, unless earlier rounds have failed there.</summary>
+    private async ValueTask<DirectReply> SendAsync(DirectRound round, RestingSession session)
     {
+        var request = new DirectRequest(session.Profile, round.Messages, block?.State)
+        {
+            Prepared = round.Prepared,
+            OnlyDescribes = round.OnlyDescribes,
+        };
+        if (!Draws.HasRoom || direct.Places.Sessions?.Rent(request.Profile, request.Block) is not { } finding)
+        {
+            return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
+        }
+
+        RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff).ConfigureAwait(false);
+        RentedSession? rented = finding;
         DirectReply reply;
         if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
         {
             activity.NoteOwner(replica);
-            reply = await direct.RunAsync(replica, route.Request with { MayBeStale = true }).ConfigureAwait(false);
+            reply = await direct.RunAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
+            rented = null;
             if (reply.Refusal is null or HomeReason.TooLong)
             {
                 // Other refusals cost a replica little, so they do not count.
@@ -165,14 +172,10 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             }
         }
 
-        bool begins = route.BeginsBlock && !InBlock;
-        HomeReason? refusal = begins && !session.HasBlocks ? HomeReason.Session
-            : route.Refusal is not null ? route.Refusal
-            : (begins && !backoff.TryBegin()) || (route.Request.Drawn is null && route.Backoff?.TryRoute() == false) ? HomeReason.Repeated
-            : null;
-        if (refusal is { } reason)
+        if (RefusalOf(route, session) is { } refusal)
         {
-            return DirectReply.Left(reason);
+            rented?.GiveBack();
+            return DirectReply.Left(refusal);
         }
 
         if (route.Owner is not null)
@@ -180,10 +183,20 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             activity.NoteOwner(route.Owner);
         }
 
-        reply = await direct.RunAsync(route.Owner, route.Request).ConfigureAwait(false);
+        reply = await direct.RunAsync(route.Owner, route.Request, rented).ConfigureAwait(false);
         route.Backoff?.NoteReply(reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
         return reply;
+    }
+
+    /// <summary>Why a round goes to the home at once; null when it is tried.</summary>
+    private HomeReason? RefusalOf(RoundRoute route, RestingSession session)
+    {
+        bool begins = route.BeginsBlock && !InBlock;
+        return begins && !session.HasBlocks ? HomeReason.Session
+            : route.Refusal is not null ? route.Refusal
+            : (begins && !backoff.TryBegin()) || (route.Request.Drawn is null && route.Backoff?.TryRoute() == false) ? HomeReason.Repeated
+            : null;
     }
 
     private void NoteStep(byte[] profile, BlockState state, string text)

@@ -37,11 +37,17 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     /// <summary>Runs a request for a client of this instance.</summary>
     /// <param name="owner">Null when the request needs no rows.</param>
-    internal ValueTask<DirectReply> RunAsync(DirectOwner? owner, DirectRequest request) => ReplyAsync(
-        request,
-        owner is not { IsHere: false } ? RunHereAsync(request, usesRows: owner is not null, CancellationToken.None)
-        : request.OnlyDescribes ? AskBrieflyAsync(owner, request)
-        : places.SendAsync(owner.Address, request));
+    /// <param name="rented">A session for the request's profile and block, which this gives back. Null for none.</param>
+    internal ValueTask<DirectReply> RunAsync(DirectOwner? owner, DirectRequest request, RentedSession? rented = null)
+    {
+        if (owner is not { IsHere: false })
+        {
+            return ReplyAsync(request, RunHereAsync(request, usesRows: owner is not null, CancellationToken.None, rented));
+        }
+
+        rented?.GiveBack();
+        return ReplyAsync(request, request.OnlyDescribes ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
+    }
 
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
     {
@@ -88,10 +94,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return asking.IsCompletedSuccessfully ? asking.Result : default;
     }
 
-    private async ValueTask<DirectReply> RunHereAsync(DirectRequest request, bool usesRows, CancellationToken lost)
+    private async ValueTask<DirectReply> RunHereAsync(
+        DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? rented = null)
     {
         // The session also keeps the database open.
-        if (places.Sessions?.Rent(request.Profile, request.End == BlockEnd.None ? request.Block : null) is not { } session)
+        if ((rented ?? places.Sessions?.Rent(request.Profile, request.End == BlockEnd.None ? request.Block : null)) is not { } session)
         {
             return default;
         }

@@ -25,15 +25,12 @@ internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Re
 /// </summary>
 internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 {
+    /// <summary>Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
     /// <param name="ofScripts">The client's own record for Query messages with several statements, whose plans are not kept.</param>
-    public async ValueTask<RoundRoute> FindAsync(DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts)
+    public async ValueTask<RoundRoute> FindAsync(
+        RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts)
     {
-        if (!draws.HasRoom || places.Sessions?.Rent(request.Profile, request.Block) is not { } session)
-        {
-            return new RoundRoute(request, draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
-        }
-
         try
         {
             KeyFinder keys = session.Keys;
@@ -67,10 +64,6 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         {
             logger.LogError(failure, "internal error while routing a statement");
             return new RoundRoute(request, HomeReason.Error);
-        }
-        finally
-        {
-            session.GiveBack();
         }
     }
 

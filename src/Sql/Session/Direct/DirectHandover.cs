@@ -159,7 +159,7 @@ internal sealed class DirectHandover(
             if (told is not null && DirectText.ShapeOf(again, definitions: 0) != text.Shape)
             {
                 // Definitions have changed since the description. Bind decides whether the result still fits.
-                again = Prepare("", text with { ParameterOids = told.ParameterOids });
+                again = Prepare("", new DirectText(text.Sql, told.ParameterOids));
                 again.Columns = ToldColumns(again.Columns, told);
             }
 

@@ -8,11 +8,17 @@ public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape =
     /// <summary>Characters. Longer statements run at the home.</summary>
     public const int Longest = 4096;
 
+    /// <summary>It cannot be replaced in a copy, which would keep the <see cref="PlanKey"/>.</summary>
+    public string Sql { get; } = Sql;
+
+    /// <inheritdoc cref="Sql"/>
+    public uint[]? ParameterOids { get; } = ParameterOids;
+
     /// <summary>The <see cref="DefinitionStamp"/> that an even shape carries in its upper half; else 0.</summary>
     internal uint Definitions => Shape % 2 == 0 ? (uint)(Shape >> 32) : 0;
 
     /// <summary>A text with backslashes has a key of its own, because it is in standard form whatever the settings say.</summary>
-    internal string PlanKey => (Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(Sql, ParameterOids ?? []);
+    internal string PlanKey => field ??= (Sql.Contains('\\') ? "\u0006" : "") + SessionPlans.PlanKeyOf(Sql, ParameterOids ?? []);
 
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>

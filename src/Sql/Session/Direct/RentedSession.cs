@@ -43,6 +43,7 @@ public sealed class RentedSession
         var round = new RoundTransaction(core.Engine.Database, terms, entered);
         DirectLimits limits = core.Work.DirectLimits!;
         (HomeReason? refusal, BlockEnd end) = (HomeReason.Error, BlockEnd.None);
+        Keys.Clear();
         limits.Begin(entered is null ? DirectLimits.LongestRun : DirectLimits.LongestRunInBlock);
         Sql.Enter();
         try
@@ -134,7 +135,7 @@ public sealed class RentedSession
     private async ValueTask PrepareAsync(string name, DirectText text)
     {
         string key = text.PlanKey;
-        if (!BriefPlans.IsTransactionControl(text.Sql) && parts.Plans.Find(key) is null)
+        if (parts.Plans.Find(key) is null && !BriefPlans.IsTransactionControl(text.Sql))
         {
             await PoolThread.Anew;
         }

@@ -45,11 +45,11 @@ internal sealed class StatementThreads(
 
     public StatementThread For(Portal portal) => LongIf(portal.State != PortalState.New);
 
-    /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open.</summary>
+    /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open. SET LOCAL is brief.</summary>
     public StatementThread For(Statement command) =>
         command is TransactionStatement { Verb: TransactionVerb.CommitPrepared or TransactionVerb.RollbackPrepared }
             ? new(engine.Options.Shards is { HasSpread: true } ? engine.WaitingThreads : null, mayStay: false)
-            : Reach;
+            : LongIf(command is not SetStatement { Scope: SetScope.Local });
 
     /// <summary>Any step may have to compute the remaining rows of a running portal first.</summary>
     private StatementThread LongIf(bool isLong) => isLong || frame.Running is not null ? Reach : new(null, mayStay: true);

@@ -197,13 +197,23 @@ internal sealed class PreparedStatements(
             CachedPlan plan = plans.PlanOf(planned);
             prepared.ParameterTypes = plan.ParameterTypes;
             prepared.Columns = plan.Columns;
-            planned.Declared =
-                [.. plan.ParameterTypes.Select(
-                    (type, i) => planned.Declared.ElementAtOrDefault(i) is { IsUserDefined: true } declared ? declared : type)];
+            planned.Declared = ResolvedTypes(planned.Declared, plan.ParameterTypes);
             return;
         }
 
         CommandTable.Describe(commands.Value, prepared);
+    }
+
+    /// <summary>The plan's types, except where the client has declared a user-defined one.</summary>
+    private static SqlType?[] ResolvedTypes(IReadOnlyList<SqlType?> declared, IReadOnlyList<SqlType> planned)
+    {
+        var types = new SqlType?[planned.Count];
+        for (int i = 0; i < types.Length; i++)
+        {
+            types[i] = i < declared.Count && declared[i] is { IsUserDefined: true } own ? own : planned[i];
+        }
+
+        return types;
     }
 
     /// <summary>Values of arguments that are constant expressions.</summary>

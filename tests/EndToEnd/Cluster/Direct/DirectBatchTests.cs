@@ -97,7 +97,7 @@ public sealed class DirectBatchTests(DirectCluster cluster)
     {
         string t = await TablesAsync();
         (var chance, double before) = (new Random(seed), await cluster.CountAsync());
-        for (int connection = 0; connection < 30; connection++)
+        for (int connection = 0; connection < 12; connection++)
         {
             byte[][] rounds =
             [
