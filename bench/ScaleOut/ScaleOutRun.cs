@@ -14,7 +14,10 @@ internal sealed class ScaleOutRun(string root, int seconds)
     private const int WarmTransactions = 20;
 
     private static readonly Workload[] Workloads =
-        [TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Read, TenantWorkloads.Transfer];
+    [
+        TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Batch, TenantWorkloads.Read,
+        TenantWorkloads.Transfer,
+    ];
 
     /// <summary>Microseconds for each transaction on one replicaset.</summary>
     private readonly Dictionary<Workload, double> baseline = [];

@@ -21,6 +21,17 @@ internal static class TenantWorkloads
             + "USING (tenant, id) WHERE tickets <> coalesce(n, 0)",
         "SELECT count(*) - count(DISTINCT id) FROM ticket");
 
+    /// <summary>The writes of <see cref="Transaction"/>, as an ORM saves them in one batch.</summary>
+    public static Workload Batch { get; } = new(
+        "batch",
+        client => client.BatchAsync(
+            [
+                "INSERT INTO ticket (tenant, project, title) VALUES ($1, $2, 'title') RETURNING id",
+                "UPDATE project SET tickets = tickets + 1 WHERE tenant = $1 AND id = $2",
+            ],
+            client.Key, client.Random.Next(Projects)),
+        Transaction.Conditions);
+
     public static Workload Read { get; } = new("read", client =>
         client.NumberAsync("SELECT tickets FROM project WHERE tenant = $1 AND id = $2", client.Key, client.Random.Next(Projects)));
 

@@ -67,6 +67,21 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
         return values;
     }
 
+    /// <summary>Sends statements with the same parameters in one round trip. They are one transaction.</summary>
+    public async Task BatchAsync(string[] statements, params object[] parameters)
+    {
+        await using var batch = new NpgsqlBatch(connection);
+        foreach (string sql in statements)
+        {
+            var command = new NpgsqlBatchCommand(sql);
+            command.Parameters.AddRange(Array.ConvertAll(parameters, value => new NpgsqlParameter { Value = value }));
+            batch.BatchCommands.Add(command);
+        }
+
+        RoundTrips++;
+        await batch.ExecuteNonQueryAsync();
+    }
+
     /// <summary>Returns the first column of the only row. Throws for any other number of rows.</summary>
     public async Task<int> NumberAsync(string sql, params object[] parameters) => await QueryAsync(sql, parameters) is [var only]
         ? Convert.ToInt32(only)
