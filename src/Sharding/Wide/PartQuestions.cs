@@ -69,6 +69,14 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
 #endif
         CatchUpAsync(reign.Parts.FindAll(part => part is { IsOfHome: true, HasBranch: false }), cancel);
 
+    /// <summary>Waits briefly for the end of parts. Returns false when it has not come.</summary>
+    public async ValueTask<bool> EndSoonAsync(Task ended, CancellationToken cancel)
+    {
+        await ended.WaitAsync(Wire.Pause, reign.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        return ended.IsCompleted;
+    }
+
     /// <summary>Under the lock, for each new part.</summary>
     public void Watch()
     {
@@ -98,13 +106,8 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
         }
     }
 
-    private async ValueTask<bool> EndSoonAsync(List<PreparedPart> parts, CancellationToken cancel)
-    {
-        Task ended = Task.WhenAll(parts.Select(part => part.Buckets.Ended.Task));
-        await ended.WaitAsync(Wire.Pause, reign.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancel.ThrowIfCancellationRequested();
-        return ended.IsCompleted;
-    }
+    private ValueTask<bool> EndSoonAsync(List<PreparedPart> parts, CancellationToken cancel) =>
+        EndSoonAsync(Task.WhenAll(parts.Select(part => part.Buckets.Ended.Task)), cancel);
 
     private bool IsOverdue(PreparedPart part) => !part.HasBranch && reign.Time.GetElapsedTime(part.PreparedAt) > Wire.Patience;
 

@@ -62,14 +62,7 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
 #if PLANTED_BUGS
         ended = PlantedBugs.LocksOwnRowsPastParts ? null : ended;
 #endif
-        if (ended is null)
-        {
-            return;
-        }
-
-        await ended.WaitAsync(reign.Wire.Pause, Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancel.ThrowIfCancellationRequested();
-        if (!ended.IsCompleted)
+        if (ended is not null && !await reign.Questions.EndSoonAsync(ended, cancel).ConfigureAwait(false))
         {
             throw Refuse(HomeReason.LockWait);
         }
