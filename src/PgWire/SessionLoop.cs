@@ -56,7 +56,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
     private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output);
 
-    private bool MayBeDirect => _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
+    private bool MayBeDirect =>
+        _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
 
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()

@@ -14,7 +14,7 @@ internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Re
     /// <summary>Is asked first (docs/internals/replica-reads.md). Null for most rounds.</summary>
     public DirectOwner? Replica { get; init; }
 
-    /// <summary>The record of such rounds' failures. Null for a description, and for a round without an owner.</summary>
+    /// <summary>The record of such rounds' failures. Null for a description, and for a round that has only commands.</summary>
     public DirectBackoff? Backoff { get; init; }
 
     public bool BeginsBlock { get; init; }

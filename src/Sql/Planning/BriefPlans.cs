@@ -11,8 +11,8 @@ internal static class BriefPlans
 {
     private static readonly string[] ControlWords = ["begin", "commit", "end", "rollback", "start", "savepoint", "release", "set local"];
 
-    /// <summary>True for a short text that begins as BEGIN, COMMIT and their kin do. These have no plan to keep, and are parsed at every use.</summary>
-    public static bool IsTransactionControl(string sql) => sql.Length <= 100 && ControlWords.Any(word => sql.StartsWith(word, StringComparison.OrdinalIgnoreCase));
+    /// <summary>True for a short text that begins as a transaction command or SET LOCAL does. These have no plan to keep, and are parsed at every use.</summary>
+    public static bool IsBriefCommand(string sql) => sql.Length <= 100 && ControlWords.Any(word => sql.StartsWith(word, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>True when every node is of the brief kinds.</summary>
     public static bool IsBrief(PlanNode node)

@@ -24,7 +24,7 @@ public sealed partial class SqlSession
     {
         string key = SessionPlans.PlanKeyOf(sql, parameterOids);
         bool isKept = !transaction.HasDdl && plans.Find(key) is not null;
-        return isKept || BriefPlans.IsTransactionControl(sql) || Thread.CurrentThread.IsThreadPoolThread
+        return isKept || BriefPlans.IsBriefCommand(sql) || Thread.CurrentThread.IsThreadPoolThread
             ? ValueTask.FromResult<IPreparedStatement>(Parse(name, sql, parameterOids, key))
             : ParseLaterAsync(name, sql, parameterOids, key);
     }
@@ -45,7 +45,7 @@ public sealed partial class SqlSession
             string standard = plans.InStandardForm(sql);
             key = ReferenceEquals(standard, sql) ? key : "\u0005" + key;
             PreparedStatement statement = prepared.Prepare(name, standard, parameterOids, key);
-            if (statement.Planned.Plan is { IsOfMoment: true })
+            if (name.Length == 0 && statement.Planned.Plan is { IsOfMoment: true })
             {
                 // A literal such as 'now' has taken this time for the start of the transaction.
                 transaction.Ensure();

@@ -148,8 +148,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAcc
     }
 
     /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
-    public async ValueTask DrawAheadAsync(SequenceDef sequence) =>
-        given = await DrawNextAsync(sequence).ConfigureAwait(false);
+    public async ValueTask DrawAheadAsync(SequenceDef sequence) => given = await DrawNextAsync(sequence).ConfigureAwait(false);
 
     /// <summary>Returns null when the home gives no value.</summary>
     public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>

@@ -4,7 +4,7 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql;
 
 /// <summary>
-/// What a direct session offers functions in place of <see cref="SystemAccess"/>: the definitions and users, which its lease keeps current.
+/// What a rented session offers functions in place of <see cref="SystemAccess"/>: the definitions and users, which its lease keeps current.
 /// A function that asks for more sends its statement to the home.
 /// </summary>
 internal sealed class DirectCatalog(SessionTransaction transaction, EvaluationContext evaluation) : ISessionCatalog

@@ -11,12 +11,12 @@ public readonly record struct DrawnValue(uint SequenceOid, long Value, long Leas
 /// </summary>
 public sealed class DirectDraws
 {
-    /// <summary>With so many sequences, the next statement runs at the home.</summary>
+    /// <summary>With so many sequences, the next round runs at the home.</summary>
     private const int Most = 1024;
 
     private readonly List<(uint SequenceOid, long Value)> taken = [];
 
-    /// <summary>The values of the present statement. If the home runs it after all, the session gets them, so that no gap arises.</summary>
+    /// <summary>The values of the present round. If the home runs it after all, the session gets them, so that no gap arises.</summary>
     public List<DrawnValue> Pending { get; } = [];
 
     public bool HasRoom => taken.Count < Most;
@@ -26,7 +26,7 @@ public sealed class DirectDraws
     /// <summary>The last value of each sequence, in the order of their last use.</summary>
     public IReadOnlyList<(uint SequenceOid, long Value)> Taken => taken;
 
-    /// <summary>Call this when a statement was answered without the home.</summary>
+    /// <summary>Call this when a round was answered without the home.</summary>
     public void TakePending()
     {
         foreach (DrawnValue used in Pending)

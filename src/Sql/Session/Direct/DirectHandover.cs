@@ -54,8 +54,9 @@ internal sealed class DirectHandover(
             return null;
         }
 
-        bool isDirect = !StatementKinds.IsData(prepared.Planned.Statement)
-            || (prepared.Planned.Plan is { IsOfMoment: false } && ReferenceEquals(prepared.ReadUnder, plans.Cache));
+        bool isDirect = StatementKinds.IsData(prepared.Planned.Statement)
+            ? prepared.Planned.Plan is { IsOfMoment: false } && ReferenceEquals(prepared.ReadUnder, plans.Cache)
+            : prepared.Failure is null;
         if (prepared.Told?.IsDirect != isDirect)
         {
             uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];

@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 /// <param name="expire">Ends the running statement.</param>
 internal sealed class DirectLimits(TimeProvider time, Action expire)
 {
-    /// <summary>Apart from lock waits. A block has less, because it has to reach the home before the lease can run out.</summary>
+    /// <summary>Apart from lock waits. An open block has less, because it must reach the home before the lease can run out.</summary>
     public static readonly TimeSpan LongestRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
 
     /// <summary>

@@ -15,7 +15,7 @@ public sealed class KeyFinder
     private readonly SessionCore core;
     private readonly SessionPlans plans;
     private readonly StatementRights rights;
-    private bool hasPlanned;
+    private bool hasPlanned, changesPath;
 
     internal KeyFinder(SessionCore core, SessionPlans plans, StatementRights rights) =>
         (this.core, this.plans, this.rights) = (core, plans, rights);
@@ -33,7 +33,7 @@ public sealed class KeyFinder
     public async ValueTask<HomeReason?> AddAsync(DirectText text)
     {
         // The session would take the text of an unnamed statement for one in standard form.
-        if (text.Sql.Length > DirectText.Longest || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
+        if (changesPath || text.Sql.Length > DirectText.Longest || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
         {
             return HomeReason.Command;
         }
@@ -105,7 +105,7 @@ public sealed class KeyFinder
     {
         Found.Clear();
         core.Work.DirectLimits!.End();
-        (HasCommands, BeginsBlock, hasPlanned) = (false, false, false);
+        (HasCommands, BeginsBlock, hasPlanned, changesPath) = (false, false, false, false);
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -124,9 +124,17 @@ public sealed class KeyFinder
         IReadOnlyList<Statement> script = SqlParser.ParseScript(text.Sql);
         foreach (Statement statement in script)
         {
+            if (changesPath)
+            {
+                return HomeReason.Command;
+            }
+
             if (!StatementKinds.IsData(statement))
             {
                 HasCommands = true;
+
+                // No command runs here, so later names would be looked up in the wrong schemas.
+                changesPath = statement is SetStatement { Name: SessionPath.Setting };
                 BeginsBlock |= statement is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
                 continue;
             }

@@ -118,7 +118,7 @@ public sealed class RentedSession
             carried.Open(entered = block);
             return true;
         }
-        catch (DbException)
+        catch (Exception full) when (HomeReasons.Of(full) is not null)
         {
             return false;
         }
@@ -135,7 +135,7 @@ public sealed class RentedSession
     private async ValueTask PrepareAsync(string name, DirectText text)
     {
         string key = text.PlanKey;
-        if (parts.Plans.Find(key) is null && !BriefPlans.IsTransactionControl(text.Sql))
+        if (parts.Plans.Find(key) is null && !BriefPlans.IsBriefCommand(text.Sql))
         {
             await PoolThread.Anew;
         }

@@ -19,7 +19,7 @@ internal sealed class SessionFacts(
 
     public string? RemoteAddress => Connection.Options.RemoteAddress;
 
-    /// <summary>A direct session knows its client's user and database, but not its connection.</summary>
+    /// <summary>A rented session knows its client's user and database, but not its connection.</summary>
     private SessionLogin Connection
     {
         get

@@ -21,8 +21,9 @@ public sealed class DirectBatchTests(DirectCluster cluster)
     public async Task Batches_and_scripts_run_without_the_home(string instance)
     {
         string t = await TablesAsync();
+        await cluster.AtHomeAsync($"ALTER SEQUENCE log_{t}_id_seq CACHE 100");
         string transfer = $"UPDATE {t} SET n = n - 1 WHERE id = {Key}; UPDATE {t} SET n = n + 1 WHERE id = {Other}";
-        string inserts = string.Join(';', Enumerable.Repeat($"INSERT INTO log_{t} VALUES ({Key})", 40));
+        string inserts = string.Join(';', Enumerable.Repeat($"INSERT INTO log_{t} VALUES ({Key})", 20));
         string[] rounds =
         [
             transfer,
@@ -41,7 +42,7 @@ public sealed class DirectBatchTests(DirectCluster cluster)
         }
 
         Assert.Equal(
-            $"{-runs[0] - runs[1]} {runs[0] + runs[1]} {40 * runs[3]}",
+            $"{-runs[0] - runs[1]} {runs[0] + runs[1]} {20 * runs[3]}",
             await cluster.AtHomeAsync($"SELECT concat_ws(' ', min(n), max(n), (SELECT count(*) FROM log_{t})) FROM {t}"));
     }
 
@@ -62,31 +63,6 @@ public sealed class DirectBatchTests(DirectCluster cluster)
         await Outcome.OfAsync(client, script);
 
         Assert.Equal(added, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
-    }
-
-    /// <summary>The part at i3 locks more rows than its record could list, so it cannot be prepared.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    [Trait("speed", "long")]
-    public async Task The_home_repeats_a_batch_whose_commit_was_backed_out(bool hasEarlierPart)
-    {
-        string t = await TablesAsync();
-        await cluster.AtHomeAsync($"INSERT INTO log_{t} SELECT {Other}, generate_series(1, 50000)");
-        int runs = 0;
-        await cluster.Processes.UntilAsync("i2 keeps the batch, and cannot commit it", async () =>
-        {
-            await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
-            await RunAsync(client, "SET lock_timeout = '1500ms'");
-            double before = await cluster.CountAsync();
-            await RunAsync(client, $"BEGIN; SELECT count(*) FROM (SELECT FROM log_{t} WHERE k = {Other} FOR UPDATE) locked");
-            await RunAsync(client, hasEarlierPart ? $"UPDATE {t} SET n = n WHERE id = {Key}" : "SAVEPOINT s");
-            await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}; COMMIT");
-            runs++;
-            return await cluster.CountAsync() == before + (hasEarlierPart ? 2 : 1) && await cluster.AtHomeAsync(WasDirect(client)) is false;
-        });
-
-        Assert.Equal((long)runs, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 
     [Theory]

@@ -151,6 +151,24 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_deferred_trigger_runs_at_the_owner_when_its_round_commits()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql
+            AS 'BEGIN UPDATE {t} SET n = NEW.n WHERE id = {cluster.Keys[1]}; RETURN NULL; END';
+            CREATE CONSTRAINT TRIGGER late AFTER UPDATE ON {t} INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.id = {Key})
+            EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}");
+
+        Assert.Equal(2L, await cluster.AtHomeAsync($"SELECT count(*) FROM {t} WHERE n = (SELECT max(n) FROM {t})"));
+    }
+
+    [Fact]
     public async Task A_deferred_trigger_waits_for_the_commit()
     {
         string t = await cluster.TableAsync();

@@ -1,3 +1,4 @@
+using Picodata.Harness;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Golden;
@@ -13,12 +14,14 @@ public sealed class RentedSessionTests : IAsyncLifetime
 
     private static readonly byte[] Profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
+    private readonly ManualTime time = new();
     private SpreadPlaces places = null!;
     private SqlClient admin = null!;
 
     public async ValueTask InitializeAsync()
     {
         places = await SpreadPlaces.OpenAsync(2);
+        places.OwnerTime = time;
         admin = new SqlClient(places.Bench.Session());
         await admin.RunAsync("create table t (id int primary key, n int); insert into t values (1, 0)");
         await places.Coordinator.MoveAsync(places.Bench.Engine.SpreadTables.Single(), [.. Enumerable.Range(1, 3000)], "owner1", default);
@@ -53,6 +56,27 @@ public sealed class RentedSessionTests : IAsyncLifetime
         Assert.Contains($"\n{stored}\n", output.Take());
     }
 
+    [Theory]
+    [InlineData(499, null)]
+    [InlineData(500, HomeReason.TooLong)]
+    public async Task The_time_of_a_round_can_run_out_between_its_statements(int milliseconds, HomeReason? refusal)
+    {
+        RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
+        var output = new TextOutput(session.Sql);
+
+        RoundOutcome outcome = await session.RunAsync(new RoundTerms(new OpenTicket(), [], MayCommit: true), async () =>
+        {
+            await session.Sql.ParseAsync("", Add, [], default);
+            await session.Sql.ExecuteAsync(await session.Sql.BindAsync("", "", [], [], default), 0, output, default);
+            time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            await session.Sql.ExecuteAsync(await session.Sql.BindAsync("", "", [], [], default), 0, output, default);
+            await session.Sql.SyncAsync(output, default);
+        });
+        session.GiveBack();
+
+        Assert.Equal(refusal, outcome.Refusal);
+    }
+
     [Fact]
     public async Task A_block_carries_its_settings_and_savepoints_from_round_to_round()
     {
@@ -80,7 +104,10 @@ public sealed class RentedSessionTests : IAsyncLifetime
         BlockState? block = (await RunAsync("begin", null)).Block;
 
         Assert.Equal(HomeReason.Command, (await RunAsync(script, block)).Refusal);
-        Assert.Empty((await RunAsync("begin", null)).Block!.Settings);
+
+        var output = new TextOutput(places.Bench.Session());
+        await RunAsync("show lock_timeout", block, output: output);
+        Assert.Contains("\n0\n", output.Take());
     }
 
     private async Task<RoundOutcome> RunAsync(

@@ -68,6 +68,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     /// <summary>The owners' memory for clients. To be set before the first table is spread.</summary>
     public MemoryShare OwnerMemory { get; set; } = MemoryShare.Free;
 
+    /// <summary>The clock of the owners' engines. To be set before the first table is spread.</summary>
+    public TimeProvider OwnerTime { get; set; } = TimeProvider.System;
+
     /// <summary>Full outboxes at all places.</summary>
     public int Outboxes => engines.Values.Append(Bench.Engine).Sum(engine => engine.Outboxes.Count);
 
@@ -250,7 +253,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
             {
                 var options = new SqlEngineOptions { InstanceUuid = owners[owner].InstanceUuid, ReplicasetUuid = owners[owner].ReplicasetUuid, ClusterUuid = home.ReplicasetUuid, OwnsTopology = false, HoldsGlobalRowsOnly = true, WaitCurrent = _ => default };
                 options = options with { ExchangePeers = Connect(owner, () => engines[owner]), ClientMemory = OwnerMemory };
-                engines[owner] = await SqlEngine.OpenAsync(owners[owner], options, TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None);
+                engines[owner] = await SqlEngine.OpenAsync(owners[owner], options, OwnerTime, new Random(1), NullLogger.Instance, CancellationToken.None);
             }
         }
         finally

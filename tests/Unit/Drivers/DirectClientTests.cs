@@ -1,0 +1,135 @@
+using System.Buffers;
+using System.Text;
+using Picodata.Harness;
+using Picodata.PgWire;
+using Picodata.Sql;
+using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
+using Xunit;
+
+namespace Picodata.Unit.Drivers;
+
+/// <summary>What a client's instance asks of the owners, and does with their replies. The owners here only follow a script.</summary>
+public sealed class DirectClientTests : IAsyncLifetime
+{
+    private const string Write = "update t set n = 1 where id = 1";
+
+    private static readonly RestingSession Session =
+        new(DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
+
+    private static readonly BlockState Begun = new(Guid.NewGuid(), DateTimeOffset.UnixEpoch, false) { Parts = [new("a", 1, true)] };
+    private static readonly byte[] Updated = Message('C', "UPDATE 1");
+
+    private SpreadPlaces places = null!;
+    private ScriptedOwners owners = null!;
+    private DirectClient client = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        places = await SpreadPlaces.OpenAsync(2);
+        await using var admin = new SqlClient(places.Bench.Session());
+        await admin.RunAsync("create table t (id int primary key, n int)");
+        owners = new ScriptedOwners(places.Bench.Engine.Direct);
+        client = new DirectClient(new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log), spans: null);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        client.Dispose();
+        await places.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(Write, true)]
+    [InlineData($"select n from t where id = 1; {Write}", true)]
+    [InlineData("select n from t where id = 1; select n from t where id = 2", false)]
+    [InlineData($"begin; {Write}; commit", false)]
+    public async Task Only_a_round_that_writes_outside_a_block_may_commit(string script, bool mayCommit)
+    {
+        await RunAsync(script);
+
+        Assert.Equal(mayCommit, owners.Requests.Single().Request.MayCommit);
+    }
+
+    [Fact]
+    public async Task After_a_commit_was_backed_out_the_home_gets_the_block_as_it_was_before_the_round()
+    {
+        Assert.Null(await CommitAsync(decided: default));
+
+        Assert.Equal([("a", BlockEnd.Commit), ("b", BlockEnd.Rollback)], owners.Requests[2..].Select(sent => (sent.To, sent.Request.End)));
+        Assert.Equal(Begun.Parts, client.TakeNews(null)!.Block!.Parts);
+    }
+
+    [Fact]
+    public async Task The_error_of_a_commit_takes_the_place_of_its_completion()
+    {
+        byte[] error = Message('E', "C40003\0"), expected = [.. Updated, .. error];
+
+        Assert.Equal(expected, await CommitAsync(new DirectReply(error)));
+        Assert.False(client.InBlock);
+    }
+
+    [Fact]
+    public async Task A_batch_that_changes_the_search_path_is_not_routed_by_the_old_one()
+    {
+        Assert.Null(await RunAsync($"begin; set local search_path = other; {Write}"));
+        Assert.Empty(owners.Requests);
+    }
+
+    private static byte[] Message(char type, string text) =>
+        [(byte)type, 0, 0, 0, (byte)(text.Length + 5), .. Encoding.ASCII.GetBytes(text), 0];
+
+    /// <summary>A block begins at replicaset a. Its second round also writes at b, and commits.</summary>
+    private async Task<byte[]?> CommitAsync(DirectReply decided)
+    {
+        BlockState wide = Begun with { Parts = [new("a", 2, true), new("b", 1, true)] };
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun });
+        owners.Replies.Enqueue(new DirectReply([.. Updated, .. Message('C', "COMMIT")]) { Block = wide, End = BlockEnd.Commit });
+        owners.Replies.Enqueue(decided);
+        await RunAsync($"begin; {Write}");
+        return await RunAsync($"{Write}; commit");
+    }
+
+    private ValueTask<byte[]?> RunAsync(string script) =>
+        client.RunAsync(client.Read(new ReadOnlySequence<byte>(Message('Q', script)), Session, _ => null)!, Session);
+
+    /// <summary>Replicaset a has all buckets.</summary>
+    private sealed class ScriptedOwners(DirectSessions sessions) : IDirectPlaces
+    {
+        public Queue<DirectReply> Replies { get; } = [];
+
+        public List<(string To, DirectRequest Request)> Requests { get; } = [];
+
+        public bool MaySpread => true;
+
+        public bool IsSpread => true;
+
+        public TimeSpan BlockTime => TimeSpan.FromMilliseconds(100);
+
+        public TimeProvider Time { get; } = new QuietTime();
+
+        public DirectSessions Sessions => sessions;
+
+        public IDirectRows? OwnRows => null;
+
+        public IDirectRows? ReplicaRows => null;
+
+        public DirectOwner? Nearest => null;
+
+        public DirectOwner? AnyOwner => null;
+
+        public DirectOwner OwnerOf(string tier, int bucket) => Find("a");
+
+        public DirectOwner? PrimaryOf(string replicaset) => null;
+
+        public DirectOwner Find(string replicaset) => new(replicaset, replicaset);
+
+        public DirectOwner? ReplicaOf(SpreadTable table, int bucket, Reader reader) => null;
+
+        public ValueTask<DirectReply> SendAsync(string address, DirectRequest request)
+        {
+            Requests.Add((address, request));
+            return new(Replies.TryDequeue(out DirectReply reply) ? reply : default);
+        }
+    }
+}
