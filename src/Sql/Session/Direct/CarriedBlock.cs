@@ -64,7 +64,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
         };
     }
 
-    /// <summary>The block is opened anew for each round, so the default transaction modes must not change.</summary>
+    /// <summary>Each round opens the block again, so the default transaction modes must not change.</summary>
     private static bool MayTravel(LocalSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting
         && setting.Name != "direct_statements" && !setting.Name.StartsWith("default_transaction_", StringComparison.Ordinal);
 }

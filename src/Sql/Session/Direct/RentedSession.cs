@@ -28,7 +28,7 @@ public sealed class RentedSession
         _ = core.Settings.TakeReports();
     }
 
-    /// <summary>Call it only within <see cref="RunAsync"/>.</summary>
+    /// <summary>Give it messages only within <see cref="RunAsync"/>.</summary>
     public ISqlSession Sql { get; }
 
     public KeyFinder Keys { get; }
