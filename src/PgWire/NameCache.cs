@@ -2,12 +2,12 @@ using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
-/// <summary>Strings of the few statement and portal names that a client repeats, so that a Bind makes no string.</summary>
+/// <summary>Strings of the few statement and portal names that a client repeats, so that a Bind makes no string. Thread-safe.</summary>
 internal sealed class NameCache(TypeContext types)
 {
     private const int Size = 32;
 
-    private readonly (byte[] Bytes, string Name)[] _entries = new (byte[], string)[Size];
+    private readonly Entry?[] _entries = new Entry?[Size];
 
     public string Get(ReadOnlySpan<byte> bytes)
     {
@@ -21,12 +21,12 @@ internal sealed class NameCache(TypeContext types)
             return types.Encoding.Decode(bytes);
         }
 
-        ref (byte[]? Bytes, string Name) entry = ref _entries[(bytes[^1] + (bytes.Length * 7)) % Size]!;
-        if (entry.Bytes is null || !bytes.SequenceEqual(entry.Bytes))
-        {
-            entry = (bytes.ToArray(), MessageParser.Utf8(bytes));
-        }
-
+        int slot = (bytes[^1] + (bytes.Length * 7)) % Size;
+        Entry entry = _entries[slot] is { } known && bytes.SequenceEqual(known.Bytes)
+            ? known
+            : _entries[slot] = new Entry(bytes.ToArray(), MessageParser.Utf8(bytes));
         return entry.Name;
     }
+
+    private sealed record Entry(byte[] Bytes, string Name);
 }

@@ -54,7 +54,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Not null: the client is another instance, which has asked for them.</summary>
     public SessionNotes? Notes { get; init; }
 
-    private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output);
+    private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output, new NameCache(session.Types));
 
     private bool MayBeDirect =>
         _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
@@ -150,7 +150,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
-    /// <summary>Waits for bytes of the client in a direct block. The session takes the block over if they do not come soon.</summary>
+    /// <summary>Waits for bytes of the client in a direct block. The session takes the block over when that is due.</summary>
     private async ValueTask WaitInBlockAsync(HomeClient direct)
     {
         Task filling = connection.FillAsync().AsTask();
@@ -214,7 +214,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private ValueTask ReadyAsync()
     {
         _skipping = false;
-        writer.ReadyForQuery(Direct is { InBlock: true } ? TransactionStatus.InTransaction : session.Status);
+        writer.ReadyForQuery(Direct is { InBlock: true } ? Direct.Status : session.Status);
         BeginRest();
         return _output.FlushAsync(default);
     }
@@ -305,19 +305,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
-    /// <summary>Tells the client, and the session when the error did not come from it.</summary>
+    /// <summary>After an error of the extended protocol, the messages up to Sync are skipped.</summary>
     private void Report(Exception error, byte type)
     {
         connection.ThrowIfEnding();
-        writer.Abandon();
         _output.EndCopyIn();
-        DbException told = Told(error);
-        if (!Messages.SessionKnows)
-        {
-            session.Fail();
-        }
-
-        writer.Error(told, "ERROR");
+        Messages.Report(Told(error));
         _isAtRest = false;
         _skipping = type is not ((byte)'Q' or (byte)'F' or (byte)'S');
     }

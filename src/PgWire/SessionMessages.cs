@@ -6,12 +6,10 @@ namespace Picodata.PgWire;
 
 /// <summary>
 /// Turns the messages of the simple and the extended protocol into calls of a session, and writes their answers. A client's own session
-/// and a rented one get their messages by this same class. The caller reports errors, and writes ReadyForQuery.
+/// and a rented one get their messages by this same class. The caller catches errors, and writes ReadyForQuery.
 /// </summary>
-internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, FrameOutput output)
+internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, FrameOutput output, NameCache names)
 {
-    private readonly NameCache names = new(session.Types);
-
     /// <summary>Set when a Query or Sync reaches the session, which has then handled any error. The caller resets it.</summary>
     public bool SessionKnows { get; set; }
 
@@ -38,6 +36,18 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
             default:
                 throw FatalException.Protocol($"unexpected message type {type}");
         }
+    }
+
+    /// <summary>Tells the client of an error, and the session unless the error has come from it.</summary>
+    public void Report(DbException error)
+    {
+        writer.Abandon();
+        if (!SessionKnows)
+        {
+            session.Fail();
+        }
+
+        writer.Error(error, "ERROR");
     }
 
     private ValueTask QueryAsync(ReadOnlyMemory<byte> body)

@@ -22,10 +22,10 @@ public sealed partial class Branch
     {
         lock (reign.Commits.Turn)
         {
-            adopting = reign.Blocks.Enter(block, statements) ?? reign.Blocks.Enter(block, statements + 1) ?? throw LostBlock();
+            adopting = reign.Blocks.EnterWithAtLeast(block, statements) ?? throw LostBlock();
         }
 
-        // The client has not heard of the last statement, and the home is going to repeat it.
+        // The home is going to repeat a statement that the client has not heard of.
 #if PLANTED_BUGS
         if (!PlantedBugs.ForgetsUnansweredStatement)
 #endif

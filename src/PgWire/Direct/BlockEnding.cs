@@ -4,6 +4,7 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>Commits or rolls back the parts of a direct block, from its client's instance (docs/internals/direct.md).</summary>
+/// <param name="block">As the owners have it.</param>
 /// <param name="activity">Is told which owner decides.</param>
 internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, BlockState block, ClientActivity activity)
 {
@@ -13,7 +14,9 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
         BlockPart[] written = [.. block.Parts.Where(part => part.HasWritten)];
         if (written.Length == 0)
         {
-            await LeaveAsync(block.Parts, BlockEnd.Commit).ConfigureAwait(false);
+            // Only the first part hears of the commit, so that the block is counted once.
+            _ = block.Parts is [var first, ..] ? direct.AskAsync(first.Owner, RequestOf(PartAction.Commit, [first])).AsTask() : null;
+            await RollbackAsync(block.Parts.Skip(1)).ConfigureAwait(false);
             return [];
         }
 
@@ -27,41 +30,42 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
         }
 
         activity.NoteOwner(decider);
-        DirectRequest commit = RequestOf(written, BlockEnd.Commit) with { MayCommit = true };
+        DirectRequest commit = RequestOf(PartAction.Commit, written) with { MayCommit = true };
         if ((await direct.RunAsync(decider, commit).ConfigureAwait(false)).Answer is not { } error)
         {
             return null;
         }
 
         // A part that is prepared does not hear of this rollback, because only the decider ends it.
-        await LeaveAsync(block.Parts.Where(part => part.Owner != name && (!part.HasWritten || error.Length > 0))).ConfigureAwait(false);
+        await RollbackAsync(block.Parts.Where(part => part.Owner != name && (!part.HasWritten || error.Length > 0))).ConfigureAwait(false);
         return error;
     }
 
     /// <summary>
-    /// Ends parts whose end cannot fail. It waits briefly for the owners that hold row locks, so that a later SKIP LOCKED does not skip
-    /// these rows.
+    /// Rolls parts back, which cannot fail. A part that does not hear of it refuses its next step, and the home rolls it back then.
+    /// This waits briefly for the owners that hold row locks, so that a later SKIP LOCKED does not skip these rows.
     /// </summary>
-    /// <param name="end">Only the first part hears of a commit, so that the block is counted once.</param>
-    public async ValueTask LeaveAsync(IEnumerable<BlockPart> parts, BlockEnd end = BlockEnd.Rollback)
+    /// <param name="rest">What stays of the block; null for nothing.</param>
+    public async ValueTask RollbackAsync(IEnumerable<BlockPart> parts, BlockState? rest = null)
     {
-        List<Task>? freeing = null;
+        List<Task>? awaited = null;
         foreach (BlockPart part in parts)
         {
-            Task? ending = direct.Places.Find(part.Owner) is { } owner ? direct.RunAsync(owner, RequestOf([part], end)).AsTask() : null;
-            end = BlockEnd.Rollback;
-            if (part.HasWritten && ending is { IsCompleted: false })
+            int kept = rest?.StatementsAt(part.Owner) ?? 0;
+            if (kept < part.Statements
+                && direct.AskAsync(part.Owner, RequestOf(PartAction.TakeBack, [part]) with { KeptStatements = kept }).AsTask()
+                    is { IsCompleted: false } asking
+                && (part.HasWritten || rest is not null))
             {
-                (freeing ??= []).Add(ending);
+                (awaited ??= []).Add(asking);
             }
         }
 
-        if (freeing is not null)
+        if (awaited is not null)
         {
-            await direct.Places.Time.PauseAsync(direct.Places.BlockTime, Task.WhenAll(freeing)).ConfigureAwait(false);
+            await direct.Places.Time.PauseAsync(direct.Places.BlockTime, Task.WhenAll(awaited)).ConfigureAwait(false);
         }
     }
 
-    private DirectRequest RequestOf(BlockPart[] parts, BlockEnd end) =>
-        new(profile, default, new BlockState(block.Id, block.StartedAt, block.IsReadOnly) { Parts = parts }) { End = end };
+    private DirectRequest RequestOf(PartAction action, BlockPart[] parts) => DirectRequest.For(action, profile, block, parts);
 }

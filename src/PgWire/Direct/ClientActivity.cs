@@ -45,7 +45,12 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
     }
 
     /// <param name="block">The block that is open now; null for none.</param>
-    public void End((Guid Id, DateTimeOffset StartedAt)? block) => Shown = shown!.Value with { EndedAt = time.GetUtcNow(), Block = block };
+    public void End(BlockState? block) => Shown = shown!.Value with
+    {
+        EndedAt = time.GetUtcNow(),
+        Block = block is null ? null : (block.Id, block.StartedAt),
+        IsFailed = block is { IsFailed: true },
+    };
 
     /// <summary>The session continues, and describes itself.</summary>
     public void Clear() => Shown = null;

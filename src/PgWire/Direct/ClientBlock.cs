@@ -8,13 +8,13 @@ namespace Picodata.PgWire;
 /// <param name="SteppedAt">The timestamp of its last round.</param>
 internal sealed record ClientBlock(byte[] Profile, BlockState State, string LastText, long BegunAt, long SteppedAt)
 {
-    /// <summary>A block is handed over when it is as old as so many <see cref="IDirectPlaces.BlockTime"/>s, even if it is busy.</summary>
+    /// <summary>A block counts as idle when it is as old as so many <see cref="IDirectPlaces.BlockTime"/>s, even if it is busy.</summary>
     private const int LongestLife = 15;
 
     /// <summary>True when the session would resolve the names of a Parse differently before the hand-over than after it.</summary>
     public bool HasOwnPath => State.Settings.Count > 0 && State.Settings.Any(setting => setting.Name == "search_path");
 
-    /// <summary>The time until it has to be handed over, unless another round comes.</summary>
+    /// <summary>The time until it counts as idle, unless another round comes.</summary>
     public TimeSpan TimeLeft(IDirectPlaces places)
     {
         TimeSpan idle = places.BlockTime;

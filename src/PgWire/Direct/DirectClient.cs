@@ -20,27 +20,32 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     private readonly NameCache names = new(TypeContext.Default);
     private readonly BlockBackoff backoff = new();
     private readonly DirectBackoff scriptBackoff = new();
-    private volatile ClientBlock? block;
-    private ITimer? blockLimit;
+    private readonly BlockWatcher watcher = new(direct);
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
 
-    /// <summary>Called on a timer's thread when the open block has been idle or open for too long.</summary>
-    public Action? BlockIsDue { get; set; }
+    /// <inheritdoc cref="BlockWatcher.BlockIsDue"/>
+    public Action? BlockIsDue { get => watcher.BlockIsDue; set => watcher.BlockIsDue = value; }
 
     public DirectDraws Draws { get; } = new();
 
     /// <summary>Null while the session knows the unnamed statement.</summary>
     public UnnamedStatement? Unnamed { get; private set; }
 
-    public bool InBlock => block is not null;
+    public bool InBlock => Block is not null;
+
+    /// <summary>What ReadyForQuery says after an answer.</summary>
+    public TransactionStatus Status =>
+        Block is not { } open ? TransactionStatus.Idle : open.State.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
 
     /// <summary>True when the open block has to be handed over.</summary>
-    public bool IsDue => block?.TimeLeft(direct.Places) is { Ticks: <= 0 };
+    public bool IsDue => watcher.IsDue;
 
     /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
-    public bool HasUrgentNews => failed is not null || block?.HasOwnPath == true;
+    public bool HasUrgentNews => failed is not null || Block is { HasOwnPath: true } or { State.IsFailed: true };
+
+    private ClientBlock? Block => watcher.Block;
 
     private TimeProvider Time => direct.Places.Time;
 
@@ -51,7 +56,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         // An unnamed statement of a direct round is bound in a later one only if its client was told its types.
         DirectRound? round = DirectRound.Read(buffer, names, name =>
             name.Length > 0 || Unnamed is not { Text: var own } ? find(name) : own is { Shape: not 0 } ? own : null);
-        return round is null || (round.Parsed is not null && block?.HasOwnPath == true)
+        return round is null || (round.Parsed is not null && Block?.HasOwnPath == true)
             || (round.OnlyDescribes && DirectSessions.InvalidatesStatements(session.Profile))
             ? null
             : round;
@@ -69,13 +74,13 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         }
 
         DirectReply reply = await SendAsync(round, session).ConfigureAwait(false);
-        if (reply is { Block: { } open, End: BlockEnd.None })
+        if (reply.End == BlockEnd.Commit)
         {
-            NoteStep(session.Profile, open, text);
+            reply = await CommitAsync(session.Profile, reply).ConfigureAwait(false);
         }
         else if (reply.Block is not null)
         {
-            reply = await EndBlockAsync(session.Profile, reply).ConfigureAwait(false);
+            await NoteBlockAsync(session.Profile, reply, text).ConfigureAwait(false);
         }
 
         spans?.End(round, span, reply);
@@ -86,7 +91,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         {
             Draws.TakePending();
             Unnamed = UnnamedStatement.After(round, reply) ?? Unnamed;
-            activity.End(block is { State: var state } ? (state.Id, state.StartedAt) : null);
+            activity.End(Block?.State);
         }
 
         return reply.Answer;
@@ -107,7 +112,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     /// <param name="reason">Why the session continues, unless a round has failed. Null when that is no transaction.</param>
     public SessionNews? TakeNews(HomeReason? reason)
     {
-        BlockState? state = block is { } open ? open.State with { LastText = open.LastText } : null;
+        BlockState? state = Block is { } open ? open.State with { LastText = open.LastText } : null;
         TimeSpan attempt = failed is var (_, at) ? Time.GetElapsedTime(at) : default;
         if ((failed is null ? reason : failed.Value.Reason) is { } counted)
         {
@@ -122,7 +127,8 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state) { Unnamed = TakeUnnamed(), LastText = lastText };
         Draws.Clear();
         activity.Clear();
-        (block, failed) = (null, null);
+        watcher.NoteEnd();
+        failed = null;
         return news;
     }
 
@@ -130,19 +136,18 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     public void Dispose()
     {
         activity.Dispose();
-        blockLimit?.Dispose();
-        if (block is { } open)
+        if (Block is { } open)
         {
-            _ = new BlockEnding(direct, open.Profile, open.State, activity).LeaveAsync(open.State.Parts).AsTask();
+            _ = new BlockEnding(direct, open.Profile, open.State, activity).RollbackAsync(open.State.Parts).AsTask();
         }
 
-        block = null;
+        watcher.Dispose();
     }
 
     /// <summary>Finds the route of a round and follows it, unless earlier rounds have failed there.</summary>
     private async ValueTask<DirectReply> SendAsync(DirectRound round, RestingSession session)
     {
-        var request = new DirectRequest(session.Profile, round.Messages, block?.State)
+        var request = new DirectRequest(session.Profile, round.Messages, Block?.State)
         {
             Prepared = round.Prepared,
             OnlyDescribes = round.OnlyDescribes,
@@ -184,6 +189,12 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         }
 
         reply = await direct.RunAsync(route.Owner, route.Request, rented).ConfigureAwait(false);
+        if (reply.Owner is { } first && direct.Places.Find(first) is { } owner)
+        {
+            activity.NoteOwner(owner);
+            reply = await direct.RunAsync(owner, route.Request with { MayTravel = false }).ConfigureAwait(false);
+        }
+
         route.Backoff?.NoteReply(reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
         return reply;
@@ -199,63 +210,40 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             : null;
     }
 
-    private void NoteStep(byte[] profile, BlockState state, string text)
+    /// <summary>Notes the block that a round has continued or rolled back, and tells the owners what they have to undo.</summary>
+    private ValueTask NoteBlockAsync(byte[] profile, DirectReply reply, string text)
     {
-        (ClientBlock? before, long now) = (block, Time.GetTimestamp());
-        block = new ClientBlock(profile, state, text, before?.BegunAt ?? now, now);
-        if (before is null)
+        (BlockState? before, BlockState? rest) = (Block?.State, reply.End == BlockEnd.None ? reply.Block : null);
+        if (rest is null)
         {
-            blockLimit ??= Time.CreateTimer(_ => CheckBlock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
+            NoteEnd();
         }
+        else
+        {
+            watcher.NoteStep(profile, rest, text);
+        }
+
+        return before is null ? default : new BlockEnding(direct, profile, before, activity).RollbackAsync(before.Parts, rest);
     }
 
-    /// <summary>Carries out the COMMIT or ROLLBACK of a round. Returns the reply that the client gets.</summary>
-    private async ValueTask<DirectReply> EndBlockAsync(byte[] profile, DirectReply reply)
+    /// <summary>Carries out the COMMIT of a round. Returns the reply that the client gets.</summary>
+    private async ValueTask<DirectReply> CommitAsync(byte[] profile, DirectReply reply)
     {
         var ending = new BlockEnding(direct, profile, reply.Block!, activity);
-        byte[]? error = [];
-        if (reply.End == BlockEnd.Rollback)
-        {
-            await ending.LeaveAsync(reply.Block!.Parts).ConfigureAwait(false);
-        }
-        else if ((error = await ending.CommitAsync().ConfigureAwait(false)) is null)
+        if (await ending.CommitAsync().ConfigureAwait(false) is not { } error)
         {
             // The home repeats the round. It takes the round back at the parts that it adopts, and does not hear of the new ones.
-            await ending.LeaveAsync(reply.Block!.Parts.Skip(block?.State.Parts.Count ?? 0)).ConfigureAwait(false);
+            await ending.RollbackAsync(reply.Block!.Parts.Skip(Block?.State.Parts.Count ?? 0)).ConfigureAwait(false);
             return DirectReply.Left(HomeReason.Unavailable);
         }
 
-        block = null;
+        NoteEnd();
+        return error.Length == 0 ? reply : new DirectReply([.. AnswerFrames.BeforeCommit(reply.Answer), .. error]) { HasError = true };
+    }
+
+    private void NoteEnd()
+    {
+        watcher.NoteEnd();
         backoff.NoteGain();
-        return error.Length == 0 ? reply : new DirectReply([.. BeforeCommit(reply.Answer), .. error]);
-    }
-
-    /// <summary>The part of an answer before the CommandComplete of its COMMIT.</summary>
-    private static ReadOnlySpan<byte> BeforeCommit(ReadOnlyMemory<byte> answer)
-    {
-        (ReadOnlyMemory<byte> rest, int length) = (answer, 0);
-        while (DirectRound.Take(ref rest) is var (type, body) && !(type == (byte)'C' && body.Span.SequenceEqual("COMMIT\0"u8)))
-        {
-            length = answer.Length - rest.Length;
-        }
-
-        return answer.Span[..length];
-    }
-
-    /// <summary>The timer is not stopped at the end of a block. A client that keeps beginning blocks keeps putting it off.</summary>
-    private void CheckBlock()
-    {
-        if (block?.TimeLeft(direct.Places) is not { } left)
-        {
-            return;
-        }
-
-        // A block that is due is looked at again: a statement may have come, or its session may be away.
-        blockLimit!.Change(left > TimeSpan.Zero ? left + TimeSpan.FromMilliseconds(1) : direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
-        if (left <= TimeSpan.Zero)
-        {
-            BlockIsDue?.Invoke();
-        }
     }
 }

@@ -11,15 +11,13 @@ namespace Picodata.PgWire;
 /// 1. A statement is tried only while the session is at rest: its last note says that it has read all that was passed on.
 /// 2. The client is written to in turns, and a turn ends between two messages.
 /// 3. The home does not hear of a direct round. What that did to the unnamed statement is part of the next news.
-/// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it, or sends anything.
+/// 4. A block is handed over before any byte is passed on, and when it is due.
+/// 5. Only the holder of <see cref="stepping"/> uses or ends a block, or sends anything.
 /// </summary>
 /// <param name="traced">Null where traces are off, as <paramref name="spans"/>.</param>
 internal sealed partial class DirectRelay(
     PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, TracedRelay? traced, DirectSpans? spans)
 {
-    private static readonly byte[] Ready = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.Idle];
-    private static readonly byte[] ReadyInBlock = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.InTransaction];
-
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly DirectClient client = new(direct, spans);
     private volatile HomeLine home = new(upstream, toClient);
@@ -107,7 +105,8 @@ internal sealed partial class DirectRelay(
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         int length;
-        byte[] answer, ready;
+        byte[] answer;
+        TransactionStatus status;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
@@ -117,7 +116,7 @@ internal sealed partial class DirectRelay(
                 return 0;
             }
 
-            (length, answer, ready) = (round.Messages.Length, given, client.InBlock ? ReadyInBlock : Ready);
+            (length, answer, status) = (round.Messages.Length, given, client.Status);
             ForgetReplaced(home);
         }
         finally
@@ -127,7 +126,7 @@ internal sealed partial class DirectRelay(
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
         toClient.Write(answer);
-        toClient.Write(ready);
+        toClient.Write<byte>([(byte)'Z', 0, 0, 0, 5, (byte)status]);
         await toClient.FlushAsync(cancel).ConfigureAwait(false);
         turn.Release();
         return length;

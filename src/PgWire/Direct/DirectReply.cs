@@ -11,6 +11,9 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>Why there is no answer.</summary>
     public HomeReason Reason { get; init; }
 
+    /// <inheritdoc cref="RoundOutcome.Owner"/>
+    public string? Owner { get; init; }
+
     /// <inheritdoc cref="RoundOutcome.Drawn"/>
     public DrawnValue[] Drawn { get => field ?? []; init; }
 
@@ -23,7 +26,8 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>The <see cref="DirectText.Shape"/> that a description has told the client; 0 for other answers.</summary>
     public ulong Shape { get; init; }
 
-    public bool IsError => Answer is [(byte)'E', ..];
+    /// <summary>True when the answer has an ErrorResponse.</summary>
+    public bool HasError { get; init; }
 
     /// <summary>Null when there is an answer.</summary>
     public HomeReason? Refusal => Answer is null ? Reason : null;

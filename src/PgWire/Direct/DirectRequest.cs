@@ -5,7 +5,7 @@ namespace Picodata.PgWire;
 
 /// <summary>All that another instance needs to run one round of a client, and to answer it (docs/internals/direct.md).</summary>
 /// <param name="Profile">Of the client's session (<see cref="ISqlSession.DirectProfile"/>).</param>
-/// <param name="Messages">As the client has sent them. Empty for the end of a block.</param>
+/// <param name="Messages">As the client has sent them. Empty with an <see cref="Action"/>.</param>
 /// <param name="Block">The client's open block; null for none. With a commit it has only the parts that have written.</param>
 public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages, BlockState? Block)
 {
@@ -30,9 +30,33 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>A replica may run it.</summary>
     public bool MayBeStale { get; init; }
 
-    /// <summary>What is to be done to the block in place of messages. A success has an empty answer.</summary>
-    public BlockEnd End { get; init; }
+    /// <inheritdoc cref="RoundTerms.MayTravel"/>
+    public bool MayTravel { get; init; }
+
+    /// <summary>What is to be done to the block's part in place of messages. A success has an empty answer.</summary>
+    public PartAction Action { get; init; }
+
+    /// <summary>The statements that <see cref="PartAction.TakeBack"/> leaves.</summary>
+    public int KeptStatements { get; init; }
 
     /// <summary>The span at the client's instance. Null unless the request is traced, and has come from another instance.</summary>
     public ActivityContext? TraceParent { get; init; }
+
+    internal static DirectRequest For(PartAction action, byte[] profile, BlockState block, BlockPart[] parts) =>
+        new(profile, default, new BlockState(block.Id, block.StartedAt, block.IsReadOnly) { Parts = parts }) { Action = action };
+}
+
+/// <summary>What a client's instance asks an owner to do with its part of a block.</summary>
+public enum PartAction
+{
+    None,
+
+    /// <summary>The owner decides the commit of all parts that the request names.</summary>
+    Commit,
+
+    /// <inheritdoc cref="IDirectRows.TakeBack"/>
+    TakeBack,
+
+    /// <inheritdoc cref="IDirectRows.WatchAsync"/>
+    Watch,
 }

@@ -49,6 +49,10 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return ReplyAsync(request, request.OnlyDescribes ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
     }
 
+    /// <summary>Sends a request with an action to the primary of a replicaset.</summary>
+    internal ValueTask<DirectReply> AskAsync(string replicaset, DirectRequest request) =>
+        places.Find(replicaset) is { } owner ? RunAsync(owner, request) : default;
+
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
     {
         Traces.Current = span;
@@ -82,7 +86,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
         using var writer = new FrameWriter();
         writer.Error(error, "ERROR");
-        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()));
+        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
     }
 
     /// <summary>A description may not need that replicaset at all, so a silent one is soon given up.</summary>
@@ -94,11 +98,19 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return asking.IsCompletedSuccessfully ? asking.Result : default;
     }
 
-    private async ValueTask<DirectReply> RunHereAsync(
-        DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? rented = null)
+    private ValueTask<DirectReply> RunHereAsync(
+        DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? rented = null) =>
+        request.Action is PartAction.None or PartAction.Commit ? RunInSessionAsync(request, usesRows, rented, lost)
+        : places.OwnRows is { } rows ? ActOnPartAsync(rows, request)
+        : default;
+
+    private async ValueTask<DirectReply> RunInSessionAsync(
+        DirectRequest request, bool usesRows, RentedSession? rented, CancellationToken lost)
     {
+        bool isRound = request.Action == PartAction.None;
+
         // The session also keeps the database open.
-        if ((rented ?? places.Sessions?.Rent(request.Profile, request.End == BlockEnd.None ? request.Block : null)) is not { } session)
+        if ((rented ?? places.Sessions?.Rent(request.Profile, isRound ? request.Block : null)) is not { } session)
         {
             return default;
         }
@@ -107,8 +119,8 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         {
             IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
             return usesRows && rows is null ? default
-                : request.End == BlockEnd.None ? await new RentedRound(session, request).RunAsync(rows, lost).ConfigureAwait(false)
-                : await EndPartAsync(session, rows!, request, lost).ConfigureAwait(false);
+                : isRound ? await new RentedRound(session, request).RunAsync(rows, lost).ConfigureAwait(false)
+                : await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
         }
         finally
         {
@@ -116,14 +128,25 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
     }
 
-    private static async ValueTask<DirectReply> EndPartAsync(
+    private static async ValueTask<DirectReply> ActOnPartAsync(IDirectRows rows, DirectRequest request)
+    {
+        BlockState block = request.Block!;
+        if (request.Action == PartAction.Watch)
+        {
+            return new DirectReply(await rows.WatchAsync(block.Id).ConfigureAwait(false) ? [] : null);
+        }
+
+        rows.TakeBack(block.Id, block.StatementsAt(rows.Replicaset), request.KeptStatements);
+        return new DirectReply([]);
+    }
+
+    private static async ValueTask<DirectReply> CommitAsync(
         RentedSession session, IDirectRows rows, DirectRequest request, CancellationToken lost)
     {
         BlockState block = request.Block!;
         using IDirectBlock? part = rows.Enter(block.Id, block.StatementsAt(rows.Replicaset), lost);
-        if (part is null || request.End == BlockEnd.Rollback)
+        if (part is null)
         {
-            part?.GiveUp();
             return default;
         }
 

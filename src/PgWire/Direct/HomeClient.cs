@@ -23,6 +23,9 @@ internal sealed class HomeClient : IDisposable
 
     public bool InBlock => client.InBlock;
 
+    /// <inheritdoc cref="DirectClient.Status"/>
+    public TransactionStatus Status => client.Status;
+
     /// <summary>False while no statement can be direct.</summary>
     public bool IsSpread => direct.Places.IsSpread;
 

@@ -11,7 +11,7 @@ public interface IDirectPlaces
     /// <summary>Some buckets or placed tables are elsewhere now, and no member runs a release before 0.3.0.</summary>
     bool IsSpread { get; }
 
-    /// <summary>A block that is idle for so long is handed over to the home. A small part of a lease's time.</summary>
+    /// <summary>A block that is idle for so long is handed over when others wait for it. A small part of a lease's time.</summary>
     TimeSpan BlockTime { get; }
 
     TimeProvider Time { get; }

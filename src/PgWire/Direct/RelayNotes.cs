@@ -7,8 +7,9 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings and savepoints, the unnamed statement in the form of <see cref="SessionNotes"/>, its description, and the last text.
-/// Version 0 comes from 0.2.0, and has none of these. The other fields of <see cref="BlockState"/> follow when a block is handed over.
+/// settings and savepoints, 1 for a failed block, the unnamed statement in the form of <see cref="SessionNotes"/>, its description, and
+/// the last text. Version 0 comes from 0.2.0, and has none of these.
+/// The other fields of <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
@@ -45,8 +46,9 @@ internal static class RelayNotes
         {
             writer.CString(savepoint.Name);
             writer.Int32(savepoint.Settings);
-            WriteList(writer, savepoint.Statements, writer.Int32);
+            WriteList(writer, savepoint.Parts, part => Write(writer, part));
         });
+        writer.Byte((byte)(block is { IsFailed: true } ? 1 : 0));
         if (news.Unnamed is { Text: var text })
         {
             SessionNotes.WriteStatement(writer, "", text is null ? null : new StatementText(text, IsDirect: true));
@@ -83,11 +85,12 @@ internal static class RelayNotes
         DrawnValue[] pending = ReadList(ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64()));
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
-            ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, (ref one) => one.Int32())));
-        (bool hasUnnamed, DirectText? text) = (false, null);
+            ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart)));
+        (bool isFailed, bool hasUnnamed, DirectText? text) = (message.Byte() != 0, false, null);
         SessionNotes.ReadStatements(ref message, (_, statement) => (hasUnnamed, text) = (true, statement?.Text));
         (UnnamedStatement unnamed, string lastText) = (new(text, SessionNotes.ReadBytes(ref message)), message.CString());
-        BlockState? block = message.IsAtEnd ? null : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints };
+        BlockState? block = message.IsAtEnd ? null
+            : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints, IsFailed = isFailed };
         var news = new SessionNews(taken, pending, attempt, block) { Unnamed = hasUnnamed ? unnamed : null, LastText = lastText };
         return news.TellAsync(session);
     }
@@ -120,11 +123,18 @@ internal static class RelayNotes
         writer.CString(block.LastText);
         foreach (BlockPart part in block.Parts)
         {
-            writer.CString(part.Owner);
-            writer.Int32(part.Statements);
-            writer.Byte((byte)(part.HasWritten ? 1 : 0));
+            Write(writer, part);
         }
     }
+
+    private static void Write(FrameWriter writer, BlockPart part)
+    {
+        writer.CString(part.Owner);
+        writer.Int32(part.Statements);
+        writer.Byte((byte)(part.HasWritten ? 1 : 0));
+    }
+
+    private static BlockPart ReadPart(ref MessageParser message) => new(message.CString(), message.Int32(), message.Byte() != 0);
 
     private static BlockState ReadBlock(ref MessageParser message)
     {
@@ -137,7 +147,7 @@ internal static class RelayNotes
         };
         while (!message.IsAtEnd)
         {
-            parts.Add(new BlockPart(message.CString(), message.Int32(), message.Byte() != 0));
+            parts.Add(ReadPart(ref message));
         }
 
         return block;

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -9,7 +10,11 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
     /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
     private const int BriefStatements = 8;
 
+    /// <summary>The encoding of a rented session is always UTF-8.</summary>
+    private static readonly NameCache Names = new(TypeContext.Default);
+
     private ulong shape;
+    private bool hasError;
 
     /// <param name="rows">Null when the round needs none.</param>
     /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
@@ -25,11 +30,13 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
         }
 
         using var writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
-        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost);
+        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost) { MayTravel = request.MayTravel };
         RoundOutcome outcome = await session.RunAsync(terms, () => RunMessagesAsync(writer)).ConfigureAwait(false);
         return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
         {
             Reason = outcome.Refusal ?? default,
+            Owner = outcome.Owner,
+            HasError = hasError && outcome.Refusal is null,
             Drawn = outcome.Drawn,
             Block = outcome.Block,
             End = outcome.End,
@@ -40,13 +47,28 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
     private async ValueTask RunMessagesAsync(FrameWriter writer)
     {
         var output = new HeldOutput(writer, session);
-        var messages = new SessionMessages(session.Sql, writer, output);
+        var messages = new SessionMessages(session.Sql, writer, output, Names);
         int statements = 0;
         for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
         {
-            ValueTask handling = messages.HandleAsync(type, body);
-            bool hasWaited = !handling.IsCompleted;
-            await handling.ConfigureAwait(false);
+            if (hasError && type != (byte)'S')
+            {
+                continue;
+            }
+
+            bool hasWaited = false;
+            try
+            {
+                ValueTask handling = messages.HandleAsync(type, body);
+                hasWaited = !handling.IsCompleted;
+                await handling.ConfigureAwait(false);
+            }
+            catch (DbException error) when (type != (byte)'P' && session.MayAnswerWith(error))
+            {
+                messages.Report(error);
+                hasError = true;
+            }
+
             output.CheckSize();
 
             // The thread that has ended a wait may serve others too.

@@ -14,7 +14,7 @@ internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Re
     /// <summary>Is asked first (docs/internals/replica-reads.md). Null for most rounds.</summary>
     public DirectOwner? Replica { get; init; }
 
-    /// <summary>The record of such rounds' failures. Null for a description, and for a round that has only commands.</summary>
+    /// <summary>The record of such rounds' failures. Null for a description, and for a round that needs no rows.</summary>
     public DirectBackoff? Backoff { get; init; }
 
     public bool BeginsBlock { get; init; }
@@ -27,7 +27,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 {
     /// <summary>Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
-    /// <param name="ofScripts">The client's own record for Query messages with several statements, whose plans are not kept.</param>
+    /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, CALL and DO.</param>
     public async ValueTask<RoundRoute> FindAsync(
         RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts)
     {
@@ -36,10 +36,17 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             KeyFinder keys = session.Keys;
             foreach (RoundStep step in round.Steps)
             {
-                if ((await keys.AddAsync(step.Text).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
+                string? name = step.Name.Length > 0 ? step.Name : null;
+                if ((await keys.AddAsync(step.Text, name).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
                 {
                     return new RoundRoute(request, refusal);
                 }
+            }
+
+            // A failed block has to be rolled back in a round of its own.
+            if (request.Block is { IsFailed: true } && (keys.Found.Count > 0 || keys.HasCalls))
+            {
+                return new RoundRoute(request, HomeReason.Error);
             }
 
             if (round.OnlyDescribes)
@@ -58,7 +65,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             }
 
             RoundRoute route = RouteOf(keys, request, round.Steps[^1].Text.Sql, out DirectStatement? first);
-            return route with { BeginsBlock = keys.BeginsBlock, Backoff = first is null ? null : BackoffOf(first) };
+            DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
+            return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff };
         }
         catch (Exception failure)
         {
@@ -103,12 +111,12 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         return new RoundRoute(request, holder is null ? HomeReason.Unavailable : null) { Owner = holder };
     }
 
-    /// <param name="lead">The statement that has decided the place; null when the round has only commands.</param>
+    /// <param name="lead">The statement that has decided the place; null when none has a plan.</param>
     private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, string lastText, out DirectStatement? lead)
     {
         lead = null;
-        bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = false;
-        if (keys.Found is [])
+        bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = keys.HasCalls, mayTravel = false;
+        if (keys is { Found: [], HasCalls: false })
         {
             return new RoundRoute(request, inBlock ? null : HomeReason.Command);
         }
@@ -137,28 +145,34 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
         if (lead is null)
         {
-            lead = keys.Found.Find(statement => statement.MayUseRows) ?? keys.Found[0];
-            owner = OwnerWithoutKey(lead, inBlock, request.Block);
-            refusal = owner is null ? HomeReason.NoTable : null;
+            lead = keys.Found.Find(statement => statement.MayUseRows) ?? keys.Found.FirstOrDefault();
+            owner = inBlock || keys.HasCalls || lead!.MayUseRows ? OwnerWithoutKey(keys, request.Block) : null;
+            (refusal, mayTravel) = (owner is null ? HomeReason.NoTable : null, true);
         }
 
         // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
         bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && DirectSessions.MayPreferReplica(request.Profile, lastText);
-        uint[] spaces = keys.Found.Count == 1 ? lead.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
-        request = request with { Spaces = spaces, Bucket = bucket, Drawn = lead.Drawn, MayCommit = mayWrite && !inBlock };
+        uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
+        request = request with
+        {
+            Spaces = spaces,
+            Bucket = bucket,
+            Drawn = lead?.Drawn,
+            MayCommit = mayWrite && !inBlock,
+            MayTravel = mayTravel,
+        };
         return new RoundRoute(request, refusal)
         {
             Owner = owner,
-            Replica = mayBeStale && keys.ReaderOf(lead) is not Reader.Leader and var reader
-                ? places.ReplicaOf(lead.Tables[0], bucket!.Value, reader)
+            Replica = mayBeStale && keys.ReaderOf(lead!) is not Reader.Leader and var reader
+                ? places.ReplicaOf(lead!.Tables[0], bucket!.Value, reader)
                 : null,
         };
     }
 
-    /// <summary>A statement without spread tables goes where that costs least. Returns null for the home.</summary>
-    private DirectOwner? OwnerWithoutKey(DirectStatement statement, bool inBlock, BlockState? block) =>
-        !inBlock && !statement.MayUseRows ? null
-        : statement.Replicaset is { } placed ? places.PrimaryOf(placed)
+    /// <summary>A round that names no spread tables goes where that costs least. Returns null for the home.</summary>
+    private DirectOwner? OwnerWithoutKey(KeyFinder keys, BlockState? block) =>
+        keys.DatabasePlace is { } placed ? places.PrimaryOf(placed)
         : places.Nearest is { IsHere: true } here ? here
         : LastOwnerOf(block) ?? places.Nearest;
 

@@ -13,7 +13,7 @@ internal readonly record struct UnnamedStatement(DirectText? Text, byte[] Descri
     /// <summary>What an answered round leaves. Null when it has not changed the unnamed statement.</summary>
     public static UnnamedStatement? After(DirectRound round, DirectReply reply) =>
         round.Parsed is not { } text ? (round.IsQuery ? None : null)
-        : reply.IsError ? None
+        : reply.HasError ? LastParsed(round, reply.Answer)
         : round.OnlyDescribes ? new UnnamedStatement(text with { Shape = reply.Shape }, reply.Answer!)
         : new UnnamedStatement(text, []);
 
@@ -32,6 +32,12 @@ internal readonly record struct UnnamedStatement(DirectText? Text, byte[] Descri
         await PoolThread.Reach;
         session.ReplaceUnnamed(Text, Description.Length == 0 ? null : ReadDescription());
     }
+
+    /// <summary>The messages after an error are skipped. An owner leaves the errors of Parse itself to the home.</summary>
+    private static UnnamedStatement? LastParsed(DirectRound round, ReadOnlyMemory<byte> answer) =>
+        round.Steps.Where(step => step.IsParsed).Take(AnswerFrames.OfType(answer, '1').Count()).ToList() is [.., var last]
+            ? new UnnamedStatement(last.Text, [])
+            : null;
 
     /// <summary>Reads the ParameterDescription, and the RowDescription or NoData after it.</summary>
     private ToldTypes ReadDescription()

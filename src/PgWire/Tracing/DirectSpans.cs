@@ -15,12 +15,12 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
     /// <summary>Notes in the current span, if there is one, that its statement goes to an owner.</summary>
     public static void NoteOwner(DirectOwner owner) => Traces.Current?.SetTag(OwnerTag, owner.Replicaset);
 
-    /// <summary>Marks the current span as failed if the answer is an ErrorResponse. Returns the reply.</summary>
+    /// <summary>Marks the current span as failed if the answer has an ErrorResponse. Returns the reply.</summary>
     public static DirectReply NoteError(DirectReply reply)
     {
-        if (reply.IsError && Traces.Current is { } span)
+        if (reply.HasError && Traces.Current is { } span)
         {
-            var fields = new MessageParser(reply.Answer.AsSpan(HomeMessages.HeadBytes));
+            var fields = new MessageParser(AnswerFrames.OfType(reply.Answer, 'E').First().Span);
             while (fields.Byte() != (byte)'C')
             {
                 fields.CStringBytes();

@@ -24,8 +24,8 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public Transaction Transaction => transaction;
 
-    /// <summary>A timestamp.</summary>
-    public required long BegunAt { get; init; }
+    /// <summary>A timestamp of its beginning, or of the last request to watch it.</summary>
+    public required long HeardAt { get; set; }
 
     /// <summary>In the turn. False when it can neither go on nor be committed.</summary>
     public bool IsAlive
@@ -44,22 +44,31 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public bool HasWritten => marks[^1].Changes() > 0;
 
-    public bool IsLost => lost.IsCancellationRequested;
+    public int Statements => marks.Count - 1;
 
-    private int Statements => marks.Count - 1;
+    /// <summary>Its end takes the turn of direct commits, so a large one would hold up all others.</summary>
+    public bool IsLarge => Statements + marks[^1].Changes() > Branch.LargeWrites;
+
+    public bool IsLost => lost.IsCancellationRequested;
 
     private Lock Turn => owner.Reign.Commits.Turn;
 
     /// <summary>In the turn.</summary>
-    public bool TryEnter(int known) => !isEntered && known == Statements && IsAlive && (isEntered = true);
+    public bool TryEnter(int known)
+    {
+#if PLANTED_BUGS
+        known = PlantedBugs.IgnoresMissedRollback ? Math.Max(known, Statements) : known;
+#endif
+        return !isEntered && known == Statements && IsAlive && (isEntered = true);
+    }
 
     public ValueTask<bool> TryKeepAsync(IDirectTicket ticket) =>
         ((DirectTicket)ticket).Coordinated?.TryKeepAsync(this) ?? new(TryKeep((DirectTicket)ticket));
 
-    public Task TakeBackAsync(IDirectTicket ticket)
+    public ValueTask<bool> TakeBackAsync(IDirectTicket ticket)
     {
         TakeBack();
-        return ((DirectTicket)ticket).Coordinated?.TakeBackAsync() ?? Task.CompletedTask;
+        return ((DirectTicket)ticket).Coordinated?.TakeBackAsync() ?? new(true);
     }
 
     public bool TryKeep(DirectTicket ticket)

@@ -9,13 +9,14 @@ namespace Picodata.Sharding;
 /// <summary>An owner's rows and sequences for direct statements, under its lease (docs/internals/direct.md). Thread-safe.</summary>
 internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 {
-    /// <summary>A block that is older than so many failover times has lost its client's instance: that would have handed it over.</summary>
+    /// <summary>A block that nobody has asked to watch for so many failover times has lost its client's instance.</summary>
     private const int BlockLife = 3;
 
     private readonly OwnerPeers peers;
     private readonly LeaseClient client;
     private readonly SequenceLine sequenceLine;
     private readonly ITimer sweeping;
+    private readonly WatchedBlocks watched;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
     private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
 
@@ -25,6 +26,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         client = new LeaseClient(reign, Lease, peers, cluster, log);
         Others = new PeerOwners(reign, peers, cluster, log);
         sequenceLine = new SequenceLine(peers, reign.Time);
+        watched = new WatchedBlocks(reign, peers.FailoverTime, () => TakesBlocks);
         sweeping = reign.Time.CreateTimer(_ => EndLostBlocks(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
     }
 
@@ -46,7 +48,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         if (statements == 0)
         {
             Transaction transaction = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-            return new DirectBlock(this, id, transaction, lost) { BegunAt = Reign.Time.GetTimestamp() };
+            return new DirectBlock(this, id, transaction, lost) { HeardAt = Reign.Time.GetTimestamp() };
         }
 
         lock (Reign.Commits.Turn)
@@ -54,6 +56,18 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
             return Reign.Blocks.Enter(id, statements);
         }
     }
+
+    public void TakeBack(Guid id, int statements, int kept)
+    {
+        // An adoption must not find the block in this step.
+        lock (Reign.Commits.Turn)
+        {
+            using DirectBlock? block = kept == 0 ? Reign.Blocks.EnterWithAtLeast(id, statements) : Reign.Blocks.Enter(id, statements);
+            block?.TakeBackTo(kept);
+        }
+    }
+
+    public Task<bool> WatchAsync(Guid id) => watched.WatchAsync(id);
 
     public IReadOnlyList<BlockLock> BlockLocks()
     {
@@ -104,7 +118,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         lock (Reign.Commits.Turn)
         {
             Reign.Blocks.GiveUp(block =>
-                !block.IsAlive || block.IsLost || Reign.Time.GetElapsedTime(block.BegunAt) > peers.FailoverTime * BlockLife);
+                !block.IsAlive || block.IsLost || Reign.Time.GetElapsedTime(block.HeardAt) > peers.FailoverTime * BlockLife);
         }
     }
 }

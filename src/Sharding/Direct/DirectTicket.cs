@@ -56,6 +56,9 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public bool IsHere(SpreadTable table, int bucket) => IsHere(table.SpaceId, bucket);
 
+    public string? OtherOwnerOf(ShardAccess access) =>
+        MapOf(access.Table.SpaceId, writes: false)?.OwnersOf(access) is [var only] && only != rows.Replicaset ? only : null;
+
     /// <summary>True when this replicaset has buckets of a table.</summary>
     public bool HasBuckets(SpreadTable table) => MapOf(table.SpaceId, writes: true)?.Owners.Contains(rows.Replicaset) == true;
 

@@ -9,16 +9,20 @@ internal sealed class OpenBlocks
 
     public bool TryAdd(DirectBlock block) => open.TryAdd(block.Id, block);
 
+    public DirectBlock? Find(Guid id) => open.GetValueOrDefault(id);
+
     /// <summary>Null when the block is lost, is in a step, or has run another number of statements.</summary>
-    public DirectBlock? Enter(Guid id, int statements) =>
-        open.GetValueOrDefault(id) is { } block && block.TryEnter(statements) ? block : null;
+    public DirectBlock? Enter(Guid id, int statements) => Find(id) is { } block && block.TryEnter(statements) ? block : null;
+
+    /// <summary>The same for a block that may have more statements, which its client has rolled back or has not heard of.</summary>
+    public DirectBlock? EnterWithAtLeast(Guid id, int statements) => Enter(id, Math.Max(statements, Find(id)?.Statements ?? 0));
 
     public List<BlockLock> Locks() => [.. open.Values.SelectMany(block =>
         block.Transaction.TableLocks().Where(held => held.IsGranted).Select(held => new BlockLock(block.Id, held.SpaceId, held.Mode)))];
 
     public void Remove(DirectBlock block)
     {
-        if (open.GetValueOrDefault(block.Id) == block)
+        if (Find(block.Id) == block)
         {
             open.Remove(block.Id);
         }

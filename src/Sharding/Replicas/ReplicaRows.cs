@@ -73,6 +73,8 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
         /// <summary>It matters only for values of sequences, which a replica never draws.</summary>
         public long? Version => 0;
 
+        public bool Holds => rows.Check(maps, admitted);
+
         /// <summary>A replica that has lost its primary may never hear of an acknowledgement.</summary>
         public TimeSpan? Patience => TimeSpan.FromMilliseconds(100);
 
@@ -101,7 +103,7 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
         }
 
         public ValueTask<long?> CommitAsync(Transaction transaction) =>
-            new(!transaction.HasWrites && rows.Check(maps, admitted) ? transaction.Commit() : null);
+            new(!transaction.HasWrites && Holds ? transaction.Commit() : null);
 
         /// <summary>Rows that are not here by these maps may have arrived since.</summary>
         private bool Note(SpreadTable table, bool isHere)

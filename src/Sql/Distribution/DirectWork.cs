@@ -23,6 +23,9 @@ public readonly record struct DirectActivity(long SessionKey, string Query, Date
     /// <summary>The client's open block; null for none.</summary>
     public (Guid Id, DateTimeOffset StartedAt)? Block { get; init; }
 
+    /// <summary>True when that block has failed.</summary>
+    public bool IsFailed { get; init; }
+
     /// <summary>The client's instance.</summary>
     public string? Instance { get; init; }
 

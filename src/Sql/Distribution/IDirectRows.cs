@@ -22,6 +22,17 @@ public interface IDirectRows
     /// <param name="lost">Cancelled when nothing more can come from its client: it is rolled back soon.</param>
     IDirectBlock? Enter(Guid id, int statements, CancellationToken lost);
 
+    /// <summary>Rolls a block back to its first statements; with none it is over. Does nothing to one that is lost or in a step.</summary>
+    void TakeBack(Guid id, int statements, int kept)
+    {
+    }
+
+    /// <summary>
+    /// Keeps a block alive for a client that has not ended it yet. Returns true after about a second. Returns false as soon as the
+    /// block is over, or needs the home: another transaction waits for it, it is large, or the lease is about to run out.
+    /// </summary>
+    Task<bool> WatchAsync(Guid id) => Task.FromResult(false);
+
     /// <summary>The table locks that open blocks hold here.</summary>
     IReadOnlyList<BlockLock> BlockLocks() => [];
 }
@@ -37,8 +48,8 @@ public interface IDirectBlock : IDisposable
     /// <summary>Call this after a statement. False when a ticket has not held at some owner: take it back, and show nothing.</summary>
     ValueTask<bool> TryKeepAsync(IDirectTicket ticket);
 
-    /// <summary>Undoes that statement's writes at all owners, and frees its locks.</summary>
-    Task TakeBackAsync(IDirectTicket ticket);
+    /// <summary>Undoes that statement's writes at all owners, and frees its locks. False when a part has not confirmed it.</summary>
+    ValueTask<bool> TakeBackAsync(IDirectTicket ticket);
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
     /// <param name="others">Its parts that have written at other replicasets. They are committed with this one, or stay as they were.</param>
@@ -55,6 +66,9 @@ public interface IDirectTicket
 
     /// <summary>Equal at two replicasets when the home has changed nothing in between. Null without a lease.</summary>
     long? Version { get; }
+
+    /// <summary>True when what the statement has read so far may be shown. Keeping or committing it checks this too.</summary>
+    bool Holds { get; }
 
     /// <summary>How long a read waits for the acknowledgement of the commits that it has seen. Null for no limit.</summary>
     TimeSpan? Patience => null;
@@ -75,6 +89,9 @@ public interface IDirectTicket
 
     /// <summary>True when the statement may lock rows of a bucket here.</summary>
     bool IsHere(SpreadTable table, int bucket) => false;
+
+    /// <summary>The other replicaset that has all these rows. Null when there is none, or that is not known.</summary>
+    string? OtherOwnerOf(ShardAccess access) => null;
 
     /// <summary>False without a lease, for a table that is not spread, and for one that the home has claimed.</summary>
     bool Has(SpreadTable table, bool writes);

@@ -58,7 +58,7 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     /// <summary>A cursor's text is its whole script, of which it keeps only one statement's tree.</summary>
     public bool IsOfCursor { get; init; }
 
-    private long Bytes => LeastBytes + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
+    public long Bytes => LeastBytes + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
 
     /// <summary>Counts the statement and its plans until <see cref="Release"/>, or throws 53200. Calls may nest.</summary>
     public void Keep(MemoryShare memory)

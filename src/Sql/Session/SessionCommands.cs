@@ -4,8 +4,8 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The command families of one session, among which <see cref="CommandTable"/> chooses. Most need the home's catalog or the client's own
-/// session. A rented session that asks for one of these leaves its round to the home.
+/// The command families of one session, among which <see cref="CommandTable"/> chooses. Some change the catalog, or need the client's
+/// connection or own session. A rented session that asks for one of these leaves its round to the home.
 /// </summary>
 internal sealed class SessionCommands(EvaluationContext evaluation)
 {
@@ -23,9 +23,9 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required TwoPhaseCommands TwoPhase { get => AtHome(field); init; }
 
-    public required TransactionalBlocks Blocks { get => AtHome(field); init; }
+    public required TransactionalBlocks Blocks { get; init; }
 
-    public required ProcedureCalls Calls { get => AtHome(field); init; }
+    public required ProcedureCalls Calls { get; init; }
 
     public required CursorCommands Cursors { get => AtHome(field); init; }
 

@@ -29,14 +29,20 @@ internal sealed class SessionCore
             PendingChecks = PendingChecks,
             IsAway = isRented,
         };
-        Direct = isRented ? new DirectAdmission(Evaluation) : null;
-        Settings.BeforeSessionChange = isRented ? () => Evaluation.RequireHome() : null;
+        if (isRented)
+        {
+            Refusal = new RoundRefusal(Evaluation);
+            Round = new RoundTransaction(engine.Database, Evaluation, Refusal);
+            Direct = new DirectAdmission(Evaluation, Round, Refusal);
+            Settings.BeforeSessionChange = () => Evaluation.RequireHome();
+        }
+
         var memory = new StatementMemory(0, Share);
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
-        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, Direct)
+        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, Round)
         {
             Channels = new SessionChannels(engine.Notifications, Share, reason => Login.Terminate?.Invoke(reason)),
         };
@@ -54,7 +60,12 @@ internal sealed class SessionCore
 
     public SqlEngine Engine { get; }
 
+    /// <summary>Null in a client's own session, as are <see cref="Round"/> and <see cref="Refusal"/>.</summary>
     public DirectAdmission? Direct { get; }
+
+    public RoundTransaction? Round { get; }
+
+    public RoundRefusal? Refusal { get; }
 
     public MemoryShare Share { get; }
 

@@ -31,7 +31,8 @@ internal sealed class SessionParts
             core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences,
             core.Direct);
         var keyRows = new KeyRows(core.Engine, core.Transaction, core.Evaluation, core.Work, Spread, Plans, Runner, core.Direct);
-        var keys = new ForeignKeyChecks(core.Transaction, core.Evaluation, core.OwnerRights, core.Frame, Runner, core.Deferred, keyRows);
+        var keys = new ForeignKeyChecks(
+            core.Transaction, core.Evaluation, core.OwnerRights, core.Frame, Runner, core.Deferred, keyRows, core.Refusal);
         Runner.Checks = Constraints = new ConstraintChecks(core.Transaction, core.Evaluation, core.Notices, core.Frame, Spread, Runner,
             core.PendingChecks, core.Deferred, keys, triggers, Undo);
         Ddl = new DdlRunner(
@@ -112,7 +113,7 @@ internal sealed class SessionParts
         var facts = new SessionFacts(core.Login, core.Transaction, core.Evaluation, core.Identity, Rights);
         (core.Evaluation.Session, core.Evaluation.Settings) = (facts, SettingCommands);
         var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
-            core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands);
+            core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Work.DirectLimits);
         core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share), new RoutinePlans(core.Share)));
         var activity = new ClusterActivity(core.Engine, core.Transaction, core.Evaluation, core.Identity, core.Notices);
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,

@@ -17,9 +17,10 @@ namespace Picodata.Sql;
 /// Used by one thread at a time.
 /// </summary>
 internal sealed class SessionTransaction(
-    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, DirectAdmission? direct) : ICommandTransaction
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, RoundTransaction? round)
+    : ICommandTransaction
 {
-    private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && direct is null);
+    private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && round is null);
     private readonly CatalogChanges changes = new();
     private readonly DurableAnswers answers = new(engine.Database, engine.Options.Shards);
     private readonly List<Savepoint> savepoints = [];
@@ -40,7 +41,7 @@ internal sealed class SessionTransaction(
     public required SessionChannels Channels { get; init; }
 
     /// <summary>Its session is a rented one: it may write where other sessions only read.</summary>
-    public bool IsDirect => direct is not null;
+    public bool IsDirect => round is not null;
 
     public bool InBlock => block.IsOpen;
 
@@ -111,14 +112,14 @@ internal sealed class SessionTransaction(
         block.IsOpen = true;
         block.Modes = Modes;
         evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
-        direct?.BeginBlock(IsReadOnly);
+        round?.BeginBlock(IsReadOnly);
     }
 
     /// <summary>Opens a block that was begun at another instance.</summary>
     public void OpenBlock(BlockState begun)
     {
         (block.Modes, block.IsOpen) = (Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly }, true);
-        evaluation.TransactionTimestamp = IsDirect || begun.Parts.Count > 0 ? begun.Timestamp : evaluation.StatementTimestamp;
+        evaluation.TransactionTimestamp = begun.Timestamp;
     }
 
     /// <summary>Storage's transaction, begun when there is none.</summary>
@@ -137,7 +138,7 @@ internal sealed class SessionTransaction(
 
         answers.Begin();
         Number++;
-        Storage = direct?.Open(InBlock, IsReadOnly) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
+        Storage = round?.Open(InBlock, IsReadOnly) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
         Storage.IsDeferrable = Modes.IsDeferrable;
         return Storage;
     }
@@ -299,7 +300,10 @@ internal sealed class SessionTransaction(
 
     // ---- savepoints
 
-    public void SetSavepoint(string name)
+    public void SetSavepoint(string name) => SetSavepoint(name, round?.Block?.Parts ?? []);
+
+    /// <param name="parts">As <see cref="Savepoint.Parts"/>.</param>
+    public void SetSavepoint(string name, IReadOnlyList<BlockPart> parts)
     {
         TransactionMark? mark = (IsDirect ? Storage : Ensure())?.Mark();
         savepoints.Add(new Savepoint(name, ++Stamp, mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
@@ -307,6 +311,7 @@ internal sealed class SessionTransaction(
             HasUserChanges = HasUserChanges,
             Modes = Modes,
             Channels = Channels.Mark,
+            Parts = parts,
         });
     }
 
@@ -323,18 +328,23 @@ internal sealed class SessionTransaction(
     /// <summary>What came behind the savepoint is undone, its locks go, and a failed block goes on.</summary>
     public void RollbackTo(string name)
     {
-        // Other owners know nothing of the savepoint. And the home might not have raised the error that a function is about to catch.
-        evaluation.RequireHome();
         int at = Find(name);
         Savepoint entry = savepoints[at];
         RollbackStatement();
         block.Modes = entry.Modes;
+        if (entry.Storage is null)
+        {
+            RollbackRound(entry.Parts);
+        }
+        else
+        {
+            Elsewhere?.RollbackTo(entry.Elsewhere);
 
-        Elsewhere?.RollbackTo(entry.Elsewhere);
+            // an older owner keeps its locks, and only here are circles of waiters found
+            Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
+            Storage.KeepSequenceValues();
+        }
 
-        // an older owner keeps its locks, and only here are circles of waiters found
-        Storage!.RollbackTo(entry.Storage!, keepsLocks: Elsewhere is not null && HasOlderMembers());
-        Storage.KeepSequenceValues();
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
         changes.Audited.RemoveRange(entry.AuditedChanges, changes.Audited.Count - entry.AuditedChanges);
@@ -363,9 +373,9 @@ internal sealed class SessionTransaction(
     /// <summary>Commits it, here and at the other places. What that has made is durable behind <see cref="WaitDurableAsync"/>.</summary>
     public async ValueTask CommitAsync()
     {
-        if (direct is not null)
+        if (IsDirect)
         {
-            CommitRound(direct);
+            CommitRound();
             return;
         }
 
@@ -447,8 +457,7 @@ internal sealed class SessionTransaction(
     {
         if (IsDirect)
         {
-            RollbackStatement();
-            (Storage, Elsewhere) = (null, null);
+            RollbackRound([]);
         }
         else if (Storage is { } ending)
         {
@@ -484,21 +493,32 @@ internal sealed class SessionTransaction(
         block.KeepLoss(reason);
     }
 
+    /// <summary>True when an error ends a rented session's round, so that the home repeats it.</summary>
+    public bool LeavesToHome(Exception error) => round?.MayAnswerWith(error) == false;
+
     /// <summary>What <see cref="Lose"/> was given, once; else null.</summary>
     public DbException? TakeLoss() => block.TakeLoss();
 
     /// <inheritdoc/>
     public void CloseBlock() => block.IsOpen = false;
 
-    private void CommitRound(DirectAdmission round)
+    private void CommitRound()
     {
         // The end of a message commits also when a ROLLBACK has left nothing.
         if (InBlock || Storage is not null)
         {
-            round.NoteCommit();
+            round!.Commit();
         }
 
         HandOver();
+    }
+
+    /// <inheritdoc cref="RoundTransaction.RollbackTo"/>
+    private void RollbackRound(IReadOnlyList<BlockPart> parts)
+    {
+        RollbackStatement();
+        (Storage, Elsewhere) = (null, null);
+        round!.RollbackTo(parts);
     }
 
     private void Leave()

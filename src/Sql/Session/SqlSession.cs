@@ -153,9 +153,9 @@ public sealed partial class SqlSession : ISqlSession
     /// <summary>Puts the transaction into the state that follows an error. Returns the exception to throw.</summary>
     private Exception AfterError(Exception error, string? sql)
     {
-        if (transaction.IsDirect)
+        if (transaction.LeavesToHome(error))
         {
-            // The round is taken back. The home counts and audits the error when it repeats the round.
+            // The home counts and audits the error when it repeats the round.
             work.IsParsing = false;
             return error;
         }

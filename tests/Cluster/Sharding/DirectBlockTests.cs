@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Peers;
+using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -186,6 +187,57 @@ public sealed class DirectBlockTests
         (await OpenAsync(bank)).Dispose();
 
         await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Keys[0], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[0], 1))), pauseMs: 1);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Statements_after_a_savepoint_are_never_committed_once_the_client_has_rolled_them_back(bool isHeard)
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        KeyValuePair<string, int>[] savepoint = block.Savepoint();
+        Assert.True(await InsertAsync(block, Keys[1]) && await InsertAsync(block, Keys[2]));
+
+        await block.RollbackToAsync(savepoint, () => isHeard);
+
+        Assert.Equal(isHeard, await block.TryCommitAsync());
+        if (!isHeard)
+        {
+            using Transaction home = Begin(bank);
+            using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+            await block.HandOverAsync(adopted);
+            await adopted.CommitAsync();
+        }
+
+        Assert.Equal(Keys[..1], RowsOf(bank));
+    }
+
+    [Theory]
+    [InlineData("row")]
+    [InlineData("table")]
+    [InlineData("size")]
+    [InlineData("end")]
+    public async Task A_watched_block_may_stay_until_it_is_waited_for_large_or_over(string cause)
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction other = (cause == "row" ? bank.Places["east"].Database : bank.Home)
+            .BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        Task<bool> mayStay = block.WatchAsync("east");
+        Assert.False(mayStay.IsCompleted);
+
+        _ = cause switch
+        {
+            "row" => other.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])).Wait,
+            "table" => other.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait,
+            "size" => block.TryRunAsync(Table, Keys[0], transaction => Enumerable.Range(1, Branch.LargeWrites)
+                .Select(value => transaction.Update(Table.SpaceId, TestTables.Tuple(Keys[0]), TestTables.Tuple(Keys[0], value)))
+                .ToList()[^1]),
+            _ => block.RollbackAsync(),
+        };
+
+        Assert.False(await mayStay);
     }
 
     [Fact]

@@ -131,12 +131,14 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     });
 
     /// <summary>Nothing when the block is lost, or prepared.</summary>
-    public Task RollbackAsync(Guid id, int statements) => InSessionAsync(rows =>
+    public Task RollbackAsync(Guid id, int statements, int kept = 0) => InSessionAsync(rows =>
     {
-        using IDirectBlock? block = rows.Enter(id, statements, default);
-        block?.GiveUp();
+        rows.TakeBack(id, statements, kept);
         return Task.FromResult(true);
     });
+
+    /// <inheritdoc cref="IDirectRows.WatchAsync"/>
+    public Task<bool> WatchAsync(Guid id) => service.Direct!.WatchAsync(id);
 
     public async Task CloseAsync()
     {

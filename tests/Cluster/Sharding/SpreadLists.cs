@@ -221,6 +221,18 @@ internal sealed class SpreadLists(SpreadBank bank)
         }
     }
 
+    /// <summary>Appends for a transaction that never commits, and rolls back to a savepoint. Some owners do not hear of that.</summary>
+    private async Task<bool> TryRollBackStepAsync(TestBlock block, Random chance)
+    {
+        HistoryTransaction undone = History.Begin(isRepeatable: false);
+        KeyValuePair<string, int>[] savepoint = block.Savepoint();
+        var statement = new SeveralLists(undone, chance);
+        bool isKept = await block.TryCoordinateAsync(bank.AnyOwner(chance), statement.Step);
+        undone.Ends(TransactionEnd.NotCommitted);
+        await block.RollbackToAsync(savepoint, isHeard: () => chance.Next(8) != 0);
+        return isKept;
+    }
+
     /// <summary>What its owners do not run or commit goes on at home.</summary>
     private async Task RunBlockAsync(HistoryTransaction noted, Random chance, CancellationToken kill)
     {
@@ -228,7 +240,7 @@ internal sealed class SpreadLists(SpreadBank bank)
         int left = chance.Next(1, MostStatements + 1);
         for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, FirstWhole) : key)
         {
-            if (!await TryStepAsync(block, noted, key, chance))
+            if ((chance.Next(6) == 0 && !await TryRollBackStepAsync(block, chance)) || !await TryStepAsync(block, noted, key, chance))
                 break;
             await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortFailover.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
         }

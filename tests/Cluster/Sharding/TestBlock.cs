@@ -74,6 +74,26 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
 
     public Task RollbackAsync() => Task.WhenAll(parts.Select(part => bank.Places[part.Key].Direct.RollbackAsync(id, part.Value)));
 
+    public KeyValuePair<string, int>[] Savepoint() => [.. parts];
+
+    /// <param name="isHeard">Asked for each owner that has to undo statements.</param>
+    public async Task RollbackToAsync(KeyValuePair<string, int>[] savepoint, Func<bool> isHeard)
+    {
+        foreach ((string owner, int statements) in Savepoint())
+        {
+            int kept = parts[owner] = savepoint.FirstOrDefault(part => part.Key == owner).Value;
+            if (kept == 0)
+            {
+                parts.Remove(owner);
+            }
+
+            await (kept < statements && isHeard() ? bank.Places[owner].Direct.RollbackAsync(id, statements, kept) : Task.CompletedTask);
+        }
+    }
+
+    /// <summary>False when the part at this owner needs the home.</summary>
+    public Task<bool> WatchAsync(string owner) => bank.Places[owner].Direct.WatchAsync(id);
+
     public async Task HandOverAsync(IShardedTransaction home)
     {
         foreach ((string owner, int statements) in parts)

@@ -87,7 +87,8 @@ public sealed class TraceTests : IDisposable
         foreach ((NpgsqlConnection client, string repeated) in new[] { (far, "i1:SELECT"), (near, "i2:relay > i1:SELECT") })
         {
             string trace = NewTrace();
-            await using var failing = new NpgsqlCommand($"SELECT b::int FROM t WHERE a = {own} {Comment(trace)}", client);
+            await using var failing =
+                new NpgsqlCommand($"SELECT pg_backend_pid(), b::int FROM t WHERE a = {own} {Comment(trace)}", client);
             await failing.PrepareAsync();
             await Assert.ThrowsAsync<PostgresException>(() => failing.ExecuteScalarAsync());
             await PathsAsync(trace, repeated);
@@ -97,6 +98,15 @@ public sealed class TraceTests : IDisposable
             Assert.Equal(["22P02"], Attributes(trace, "error.type"));
         }
 
+        await Poll.UntilAsync(
+            async () =>
+            {
+                string trace = NewTrace();
+                await DirectCluster.StateOfAsync(near, $"SELECT b::int FROM t WHERE a = {own} {Comment(trace)}");
+                await Poll.UntilAsync(() => Task.FromResult(Attributes(trace, "error.type") is ["22P02"]), "the error has a span");
+                return Paths(trace).Contains("i2:SELECT");
+            },
+            "an owner's error is in the span of the direct statement");
         Assert.DoesNotContain("a-secret", collector.Raw);
 
         string[] Attributes(string trace, string name) =>

@@ -47,6 +47,9 @@ internal static class PlantedBugs
     /// <summary>A block goes on with a statement whose answer was lost.</summary>
     public static bool ForgetsUnansweredStatement { get; set; }
 
+    /// <summary>A part goes on although it has not heard of a rollback to a savepoint.</summary>
+    public static bool IgnoresMissedRollback { get; set; }
+
     /// <summary>A holder confirms the claim of a table without waiting for its transactions.</summary>
     public static bool ConfirmsWithoutLock { get; set; }
 

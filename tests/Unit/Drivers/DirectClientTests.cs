@@ -3,6 +3,7 @@ using System.Text;
 using Picodata.Harness;
 using Picodata.PgWire;
 using Picodata.Sql;
+using Picodata.Unit.PgWire;
 using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Sql.Spread;
 using Xunit;
@@ -56,7 +57,7 @@ public sealed class DirectClientTests : IAsyncLifetime
     {
         Assert.Null(await CommitAsync(decided: default));
 
-        Assert.Equal([("a", BlockEnd.Commit), ("b", BlockEnd.Rollback)], owners.Requests[2..].Select(sent => (sent.To, sent.Request.End)));
+        Assert.Equal([("a", PartAction.Commit, 0), ("b", PartAction.TakeBack, 0)], owners.Actions);
         Assert.Equal(Begun.Parts, client.TakeNews(null)!.Block!.Parts);
     }
 
@@ -76,8 +77,39 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.Empty(owners.Requests);
     }
 
-    private static byte[] Message(char type, string text) =>
-        [(byte)type, 0, 0, 0, (byte)(text.Length + 5), .. Encoding.ASCII.GetBytes(text), 0];
+    [Fact]
+    public async Task An_error_rolls_back_the_parts_that_have_changed_since_the_savepoint()
+    {
+        BlockPart[] saved = [new("a", 1, true), new("b", 1, true)], later = [new("a", 3, true), saved[1], new("c", 1, true)];
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Parts = later } });
+        owners.Replies.Enqueue(new DirectReply(Message('E', "")) { Block = Begun with { Parts = saved, IsFailed = true } });
+
+        await RunAsync($"begin; {Write}");
+        await RunAsync(Write);
+
+        Assert.Equal([("a", PartAction.TakeBack, 1), ("c", PartAction.TakeBack, 0)], owners.Actions);
+        Assert.Equal(TransactionStatus.Failed, client.Status);
+    }
+
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(false, false, true)]
+    [InlineData(true, true, true)]
+    public async Task An_idle_block_is_due_when_an_owner_says_so_or_its_idle_time_is_limited(bool mayStay, bool hasLimit, bool isDue)
+    {
+        LocalSetting[] settings = hasLimit ? [new("idle_in_transaction_session_timeout", "9000")] : [];
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Settings = settings } });
+        owners.Replies.Enqueue(new DirectReply(mayStay ? [] : null));
+        await RunAsync($"begin; {Write}");
+        Assert.False(client.IsDue);
+
+        owners.Clock.Advance(owners.BlockTime);
+
+        Assert.Equal(hasLimit ? [] : [("a", PartAction.Watch, 0)], owners.Actions);
+        Assert.Equal(isDue, client.IsDue);
+    }
+
+    private static byte[] Message(char type, string text) => new Frames().Message(type, Encoding.ASCII.GetBytes(text + '\0')).ToArray();
 
     /// <summary>A block begins at replicaset a. Its second round also writes at b, and commits.</summary>
     private async Task<byte[]?> CommitAsync(DirectReply decided)
@@ -93,6 +125,16 @@ public sealed class DirectClientTests : IAsyncLifetime
     private ValueTask<byte[]?> RunAsync(string script) =>
         client.RunAsync(client.Read(new ReadOnlySequence<byte>(Message('Q', script)), Session, _ => null)!, Session);
 
+    private sealed class WithTimestamps(ManualTime clock) : TimeProvider
+    {
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => clock.GetUtcNow().UtcTicks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            clock.CreateTimer(callback, state, dueTime, period);
+    }
+
     /// <summary>Replicaset a has all buckets.</summary>
     private sealed class ScriptedOwners(DirectSessions sessions) : IDirectPlaces
     {
@@ -106,7 +148,12 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         public TimeSpan BlockTime => TimeSpan.FromMilliseconds(100);
 
-        public TimeProvider Time { get; } = new QuietTime();
+        public ManualTime Clock { get; } = new();
+
+        public TimeProvider Time => field ??= new WithTimestamps(Clock);
+
+        public IEnumerable<(string To, PartAction Action, int Kept)> Actions => Requests
+            .Select(sent => (sent.To, sent.Request.Action, sent.Request.KeptStatements)).Where(sent => sent.Action != PartAction.None);
 
         public DirectSessions Sessions => sessions;
 

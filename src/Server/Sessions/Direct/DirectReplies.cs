@@ -13,17 +13,18 @@ internal static class DirectReplies
         var reader = new MsgPackReader(bytes);
         DrawnValue[] drawn = DirectValues.ReadDrawn(ref reader);
         return reader.TryReadInt64(out long reason)
-            ? DirectReply.Left((HomeReason)reason) with { Drawn = drawn }
+            ? DirectReply.Left((HomeReason)reason) with { Drawn = drawn, Owner = reader.AtEnd ? null : reader.ReadString() }
             : new DirectReply(reader.ReadBinary().ToArray())
             {
                 Drawn = drawn,
                 Block = DirectValues.ReadBlock(ref reader),
                 End = (BlockEnd)reader.ReadInt64(),
                 Shape = (ulong)reader.ReadInt64(),
+                HasError = reader.ReadBoolean(),
             };
     }
 
-    /// <summary>Appends the drawn values, and then the reason, or the answer with the other fields.</summary>
+    /// <summary>Appends the drawn values, and then the answer with its fields, or the reason with the other owner if there is one.</summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
         writer.WriteDrawn(reply.Drawn);
@@ -33,10 +34,14 @@ internal static class DirectReplies
             writer.WriteBlock(reply.Block);
             writer.WriteInt64((long)reply.End);
             writer.WriteInt64((long)reply.Shape);
+            writer.WriteBoolean(reply.HasError);
+            return;
         }
-        else
+
+        writer.WriteInt64((long)reply.Reason);
+        if (reply.Owner is { } owner)
         {
-            writer.WriteInt64((long)reply.Reason);
+            writer.WriteString(owner);
         }
     }
 }

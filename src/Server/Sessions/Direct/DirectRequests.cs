@@ -23,7 +23,9 @@ internal static class DirectRequests
             OnlyDescribes = reader.ReadBoolean(),
             MayCommit = reader.ReadBoolean(),
             MayBeStale = reader.ReadBoolean(),
-            End = (BlockEnd)reader.ReadInt64(),
+            MayTravel = reader.ReadBoolean(),
+            Action = (PartAction)reader.ReadInt64(),
+            KeptStatements = (int)reader.ReadInt64(),
             TraceParent = ActivityContext.TryParse(reader.ReadString(), null, isRemote: true, out ActivityContext span) ? span : null,
         };
     }
@@ -55,7 +57,9 @@ internal static class DirectRequests
         writer.WriteBoolean(request.OnlyDescribes);
         writer.WriteBoolean(request.MayCommit);
         writer.WriteBoolean(request.MayBeStale);
-        writer.WriteInt64((long)request.End);
+        writer.WriteBoolean(request.MayTravel);
+        writer.WriteInt64((long)request.Action);
+        writer.WriteInt64(request.KeptStatements);
         writer.WriteString(Traces.Current?.Id ?? "");
     }
 

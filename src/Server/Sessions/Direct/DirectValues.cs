@@ -45,9 +45,10 @@ internal static class DirectValues
         : new BlockState(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.ReadBoolean())
         {
             Settings = ReadList(ref reader, static (ref from) => new LocalSetting(from.ReadString(), from.ReadString())),
-            Parts = ReadList(ref reader, static (ref from) => new BlockPart(from.ReadString(), (int)from.ReadInt64(), from.ReadBoolean())),
-            Savepoints = ReadList(ref reader, static (ref from) => new BlockSavepoint(
-                from.ReadString(), (int)from.ReadInt64(), ReadList(ref from, static (ref one) => (int)one.ReadInt64()))),
+            Parts = ReadParts(ref reader),
+            Savepoints = ReadList(
+                ref reader, static (ref from) => new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from))),
+            IsFailed = reader.ReadBoolean(),
         };
 
     /// <param name="block">One that a rented session has begun, so it says whether it is read-only.</param>
@@ -67,17 +68,24 @@ internal static class DirectValues
             to.WriteString(setting.Name);
             to.WriteString(setting.Value);
         });
-        writer.WriteList(block.Parts, static (to, part) =>
+        writer.WriteParts(block.Parts);
+        writer.WriteList(block.Savepoints, static (to, savepoint) =>
+        {
+            to.WriteString(savepoint.Name);
+            to.WriteInt64(savepoint.Settings);
+            to.WriteParts(savepoint.Parts);
+        });
+        writer.WriteBoolean(block.IsFailed);
+    }
+
+    private static BlockPart[] ReadParts(ref MsgPackReader reader) =>
+        ReadList(ref reader, static (ref from) => new BlockPart(from.ReadString(), (int)from.ReadInt64(), from.ReadBoolean()));
+
+    private static void WriteParts(this MsgPackWriter writer, IReadOnlyList<BlockPart> parts) =>
+        writer.WriteList(parts, static (to, part) =>
         {
             to.WriteString(part.Owner);
             to.WriteInt64(part.Statements);
             to.WriteBoolean(part.HasWritten);
         });
-        writer.WriteList(block.Savepoints, static (to, savepoint) =>
-        {
-            to.WriteString(savepoint.Name);
-            to.WriteInt64(savepoint.Settings);
-            to.WriteList(savepoint.Statements, static (one, statements) => one.WriteInt64(statements));
-        });
-    }
 }

@@ -9,8 +9,8 @@ namespace Picodata.Server;
 
 /// <summary>
 /// Gathers <see cref="DirectWork"/> from all instances. The call has no arguments. Its answer is an array of two flat arrays.
-/// A client has its session's key, text, start, end, replicaset, block and the block's start. Times are ticks, and 0 or an empty
-/// string means none. A lock has its block, space and mode.
+/// A client has its session's key, text, start, end, replicaset, block, the block's start and whether it has failed. Times are ticks,
+/// and 0 or an empty string means none. A lock has its block, space and mode.
 /// </summary>
 internal static class DirectWorkCalls
 {
@@ -19,7 +19,7 @@ internal static class DirectWorkCalls
     /// <summary>Characters of a statement's text, as PostgreSQL's default <c>track_activity_query_size</c> in bytes.</summary>
     private const int LongestText = 1024;
 
-    private const int ClientFields = 7, LockFields = 3;
+    private const int ClientFields = 8, LockFields = 3;
 
     private static readonly ReadOnlyMemory<byte> NoArguments = new byte[] { 0x90 };
 
@@ -95,6 +95,7 @@ internal static class DirectWorkCalls
         writer.WriteString(client.Replicaset ?? "");
         writer.WriteBinary((client.Block?.Id ?? Guid.Empty).ToByteArray());
         writer.WriteInt64(client.Block?.StartedAt.UtcTicks ?? 0);
+        writer.WriteBoolean(client.IsFailed);
     }
 
     private static void Read(ReadOnlySpan<byte> answer, string instance, DirectWork work)
@@ -109,6 +110,7 @@ internal static class DirectWorkCalls
                 EndedAt = TimeOf(reader.ReadInt64()),
                 Replicaset = reader.ReadString() is { Length: > 0 } replicaset ? replicaset : null,
                 Block = (new Guid(reader.ReadBinary()), TimeOf(reader.ReadInt64())) is (var id, { } startedAt) ? (id, startedAt) : null,
+                IsFailed = reader.ReadBoolean(),
             });
         }
 

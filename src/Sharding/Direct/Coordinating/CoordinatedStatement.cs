@@ -52,10 +52,10 @@ internal sealed class CoordinatedStatement
     }
 
     /// <inheritdoc cref="JoinedParts.TakeBackAsync"/>
-    public Task TakeBackAsync()
+    public ValueTask<bool> TakeBackAsync()
     {
         rows.Detach();
-        return reign.Time.PauseAsync(patience, parts.TakeBackAsync()).AsTask();
+        return WithinPatienceAsync(parts.TakeBackAsync());
     }
 
     /// <summary>Commits a statement that is a transaction by itself, as <see cref="IDirectTicket.CommitAsync"/> does.</summary>
@@ -103,10 +103,10 @@ internal sealed class CoordinatedStatement
     }
 
     /// <summary>Silence counts as a refusal.</summary>
-    private async ValueTask<bool> WithinPatienceAsync(Task<bool> keeping)
+    private async ValueTask<bool> WithinPatienceAsync(Task<bool> call)
     {
-        await reign.Time.PauseAsync(patience, keeping).ConfigureAwait(false);
-        return keeping.IsCompleted && await keeping.ConfigureAwait(false);
+        await reign.Time.PauseAsync(patience, call).ConfigureAwait(false);
+        return call.IsCompleted && await call.ConfigureAwait(false);
     }
 
     /// <summary>A replicaset without buckets can be expelled at any time, and its decision would go with it.</summary>

@@ -41,8 +41,11 @@ internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
         return !(await Task.WhenAll(answers).ConfigureAwait(false)).Contains(false);
     }
 
-    /// <summary>Takes the statement back, also where it was kept. It waits only for the parts that the client knows of.</summary>
-    public async Task TakeBackAsync()
+    /// <summary>
+    /// Takes the statement back, also where it was kept. It waits only for the parts that the client knows of, and returns true when all
+    /// these have confirmed it.
+    /// </summary>
+    public async Task<bool> TakeBackAsync()
     {
         var awaited = new List<Task<bool>>();
         foreach ((Place place, int statements) in joined)
@@ -59,7 +62,7 @@ internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
 
         Kept = [];
         Leave();
-        await Task.WhenAll(awaited).ConfigureAwait(false);
+        return !(await Task.WhenAll(awaited).ConfigureAwait(false)).Contains(false);
     }
 
     /// <summary>Ends the branches. The parts stay as they are.</summary>

@@ -165,10 +165,19 @@ internal sealed class SessionSettings
         }
     }
 
-    /// <summary>The present values of the settings that have changed since a <see cref="Mark"/>.</summary>
-    public LocalSetting[] ChangedSince(int mark) => mark == changes.Count
-        ? []
-        : [.. changes.Skip(mark).Select(change => change.Name).Distinct().Select(name => new LocalSetting(name, Get(name)))];
+    /// <summary>Adds the settings that were changed between two values of <see cref="Mark"/>, as they were at the second.</summary>
+    public void AddChanges(int from, int to, List<LocalSetting> target)
+    {
+        for (int i = from; i < to; i++)
+        {
+            string name = changes[i].Name;
+            int next = changes.FindIndex(i + 1, later => later.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            if (next < 0 || next >= to)
+            {
+                target.Add(new LocalSetting(name, next < 0 ? Get(name) : changes[next].OldValue!));
+            }
+        }
+    }
 
     /// <summary>Repeats a SET LOCAL that another session has checked.</summary>
     public void Repeat(LocalSetting setting)

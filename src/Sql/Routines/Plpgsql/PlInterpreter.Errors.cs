@@ -1,5 +1,6 @@
 using System.Text;
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Routines;
@@ -23,6 +24,7 @@ internal sealed partial class PlInterpreter
         }
         catch (DbException error) when (CatchOf(block, error) is not null)
         {
+            Session.Evaluation.RequireHome(when: !DataErrors.Include(error));
             failure = RoutineErrors.Within(error, Where);
         }
         finally

@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 /// <param name="holds">Ended statements count only at <see cref="CountHeld"/>, because their round may still be taken back.</param>
 internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool holds)
 {
-    private readonly List<(StatementSort Sort, TimeSpan Elapsed, bool HasPlan)>? held = holds ? [] : null;
+    private readonly List<(StatementSort Sort, TimeSpan Elapsed, bool HasPlan, bool HasFailed)>? held = holds ? [] : null;
     private long resumedAt;
     private TimeSpan elapsed;
     private StatementSort sort;
@@ -79,7 +79,7 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool h
         for (int i = 0; i < held!.Count; i++)
         {
             bool isLast = i == held.Count - 1;
-            counts.Durations(held[i].Sort, hasFailed && isLast)
+            counts.Durations(held[i].Sort, held[i].HasFailed || (hasFailed && isLast))
                 .Observe(isLast ? held[i].Elapsed + time.GetElapsedTime(resumedAt) : held[i].Elapsed);
             planned += held[i].HasPlan ? 1 : 0;
         }
@@ -105,7 +105,7 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool h
         }
         else
         {
-            held.Add((sort, elapsed, isSorted));
+            held.Add((sort, elapsed, isSorted, hasFailed));
         }
 
         Forget();

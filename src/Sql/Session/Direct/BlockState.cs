@@ -18,11 +18,17 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
+    /// <summary>True after an error, until it is rolled back to a savepoint.</summary>
+    public bool IsFailed { get; init; }
+
     /// <summary>For pg_stat_activity. Only the hand-over has it.</summary>
     public string LastText { get; init; } = "";
 
     /// <summary>The <see cref="BlockPart.Statements"/> of a replicaset; 0 when it has no part.</summary>
-    public int StatementsAt(string replicaset) => IndexOf(Parts, replicaset) is >= 0 and var at ? Parts[at].Statements : 0;
+    public int StatementsAt(string replicaset) => StatementsIn(Parts, replicaset);
+
+    internal static int StatementsIn(IReadOnlyList<BlockPart> parts, string replicaset) =>
+        IndexOf(parts, replicaset) is >= 0 and var at ? parts[at].Statements : 0;
 
     /// <summary>Replaces or appends parts.</summary>
     internal BlockState With(ReadOnlySpan<BlockPart> kept)
@@ -57,5 +63,5 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
 
 /// <summary>A savepoint of a direct block. No owner keeps it before the hand-over.</summary>
 /// <param name="Settings">The number of the block's settings before it.</param>
-/// <param name="Statements">The number of statements before it, for each part that the block had then.</param>
-public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<int> Statements);
+/// <param name="Parts">As they were then.</param>
+public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<BlockPart> Parts);

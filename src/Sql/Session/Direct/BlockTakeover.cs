@@ -20,9 +20,9 @@ internal sealed class BlockTakeover(
 
             // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
             List<(BlockPart Part, IAdoptedPart Adopted)> parts = [];
-            foreach ((int index, BlockPart part) in block.Parts.Index())
+            foreach (BlockPart part in block.Parts)
             {
-                int[] savepoints = [.. block.Savepoints.Select(savepoint => savepoint.Statements.ElementAtOrDefault(index))];
+                int[] savepoints = [.. block.Savepoints.Select(savepoint => BlockState.StatementsIn(savepoint.Parts, part.Owner))];
                 await TryAsync(part, async () => parts.Add((part, await AdoptAsync(part, savepoints).ConfigureAwait(false))))
                     .ConfigureAwait(false);
             }
@@ -53,25 +53,12 @@ internal sealed class BlockTakeover(
             transaction.EnsureElsewhere(engine.Options.Shards!).AdoptAsync(part.Owner, block.Id, part.Statements, savepoints, work.Token);
     }
 
-    /// <summary>Takes the locks and the settings in the order of the savepoints, so that each rollback undoes the right ones.</summary>
+    /// <summary>Takes the parts' locks between the right savepoints.</summary>
     private void Replay(BlockState block, List<IAdoptedPart> parts)
     {
         try
         {
-            int repeated = 0;
-            foreach (BlockSavepoint? savepoint in block.Savepoints.Append(null))
-            {
-                parts.ForEach(part => part.Advance());
-                for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
-                {
-                    settings.Repeat(block.Settings[repeated]);
-                }
-
-                if (savepoint is not null)
-                {
-                    transaction.SetSavepoint(savepoint.Name);
-                }
-            }
+            new CarriedBlock(settings, transaction).Replay(block, () => parts.ForEach(part => part.Advance()));
         }
         catch (DbException full)
         {

@@ -1,67 +1,78 @@
 namespace Picodata.Sql;
 
 /// <summary>
-/// Opens a client's block in a rented session, and describes it after the round (docs/internals/direct.md).
-/// The session serves other clients in between, so it keeps nothing of a block.
+/// Gives a session the settings and savepoints of a direct block, and describes them after a round (docs/internals/direct.md).
+/// A rented session serves other clients in between, so it keeps nothing of a block.
 /// </summary>
 internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction transaction)
 {
     /// <summary>Each request and each reply carries the whole state, so its size is limited.</summary>
     private const int MostSettings = 32, LongestSetting = 2048, MostSavepoints = 64;
 
-    /// <summary>The <see cref="SessionSettings.Mark"/> and the <see cref="SessionTransaction.Stamp"/> before the round.</summary>
+    /// <summary>The <see cref="SessionSettings.Version"/> and the <see cref="SessionTransaction.Stamp"/> after the replay.</summary>
     private (int Settings, long Stamp) start;
 
-    /// <summary>Throws 53200 when the memory for the settings is lacking.</summary>
-    /// <param name="block">Null when the client has none.</param>
-    public void Open(BlockState? block)
+    /// <summary>
+    /// Repeats the settings and savepoints in their order, so that each rollback undoes the right ones. Throws 53200 when the memory for
+    /// them is lacking.
+    /// </summary>
+    /// <param name="block">The session has opened it. Null when the client has none.</param>
+    /// <param name="beginStage">Called before each savepoint, and once for what follows the last one.</param>
+    public void Replay(BlockState? block, Action? beginStage = null)
     {
-        if (block is not null)
+        for (int stage = 0, repeated = 0; stage <= block?.Savepoints.Count; stage++)
         {
-            transaction.OpenBlock(block);
-            foreach (LocalSetting setting in block.Settings)
+            BlockSavepoint? savepoint = stage < block.Savepoints.Count ? block.Savepoints[stage] : null;
+            beginStage?.Invoke();
+            for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
             {
-                settings.Repeat(setting);
+                settings.Repeat(block.Settings[repeated]);
             }
 
-            foreach (BlockSavepoint savepoint in block.Savepoints)
+            if (savepoint is not null)
             {
-                transaction.SetSavepoint(savepoint.Name);
+                transaction.SetSavepoint(savepoint.Name, savepoint.Parts);
             }
         }
 
-        start = (settings.Mark, transaction.Stamp);
+        if (block is { IsFailed: true })
+        {
+            transaction.Fail();
+        }
+
+        start = (settings.Version, transaction.Stamp);
     }
 
-    /// <summary>Adds the round's settings and savepoints to the block. Returns null when only a client's session can hold them.</summary>
-    /// <param name="before">It has the parts from before the round.</param>
-    public BlockState? TryDescribe(BlockState before)
+    /// <summary>Gives a block the state that the session has now. Returns null when only a client's session can hold that.</summary>
+    public BlockState? TryDescribe(BlockState block)
     {
-        LocalSetting[] changed = settings.ChangedSince(start.Settings);
         IReadOnlyList<Savepoint> savepoints = transaction.Savepoints;
-        if (changed.Length == 0 && savepoints.Count == before.Savepoints.Count && transaction.Stamp == start.Stamp)
+        if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Count
+            && transaction.IsFailed == block.IsFailed)
         {
-            return before;
+            return block;
         }
 
-        // An owner remembers its position only between rounds. So a savepoint must not follow another change of its round.
-        Savepoint[] added = [.. savepoints.Where(savepoint => savepoint.Stamp > start.Stamp)];
-        if (start.Settings + changed.Length > MostSettings || !Array.TrueForAll(changed, MayTravel) || savepoints.Count > MostSavepoints
-            || Array.Exists(added, savepoint => savepoint.Storage is not null || savepoint.Settings != start.Settings))
+        var changed = new List<LocalSetting>();
+        var carried = new List<BlockSavepoint>();
+        int mark = 0;
+        foreach (Savepoint savepoint in savepoints)
         {
-            return null;
+            // An owner remembers its position only between rounds.
+            if (savepoint.Storage is not null)
+            {
+                return null;
+            }
+
+            settings.AddChanges(mark, savepoint.Settings, changed);
+            carried.Add(new BlockSavepoint(savepoint.Name, changed.Count, savepoint.Parts));
+            mark = savepoint.Settings;
         }
 
-        int[] statements = [.. before.Parts.Select(part => part.Statements)];
-        return before with
-        {
-            Settings = [.. before.Settings, .. changed],
-            Savepoints =
-            [
-                .. before.Savepoints.Take(savepoints.Count - added.Length),
-                .. added.Select(savepoint => new BlockSavepoint(savepoint.Name, before.Settings.Count, statements)),
-            ],
-        };
+        settings.AddChanges(mark, settings.Mark, changed);
+        return changed.Count <= MostSettings && changed.TrueForAll(MayTravel) && carried.Count <= MostSavepoints
+            ? block with { Settings = changed, Savepoints = carried, IsFailed = transaction.IsFailed }
+            : null;
     }
 
     /// <summary>Each round opens the block again, so the default transaction modes must not change.</summary>

@@ -9,29 +9,26 @@ namespace Picodata.Sql;
 /// Gives the statements of a rented session the tables, rows and sequence values that the round's ticket allows
 /// (docs/internals/direct.md). A client's own session has no such object.
 /// </summary>
-internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAccess
+internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal) : ISpreadAccess
 {
     private Run? running;
     private DrawnValue? given;
-    private HomeReason? refusal;
     private int mostDrawn;
     private bool hasRunPlan;
+
+    /// <summary>True until a round that was placed without a key has used spread rows.</summary>
+    private bool mayTravel;
 
     /// <summary>The values that the round has drawn here, whatever its outcome.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
-    /// <summary>Why something was refused to the round; null when nothing was.</summary>
-    public HomeReason? Refusal => refusal ?? running?.Ticket?.Refusal;
-
     private IDirectTicket Ticket => running!.Value.Ticket!;
 
-    private RoundTransaction Round => running!.Value.Round;
-
     /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
-    public void Begin(RoundTerms terms, RoundTransaction round, DirectLimits limits, SessionTransaction transaction, uint login)
+    public void Begin(RoundTerms terms, DirectLimits limits, SessionTransaction transaction, uint login)
     {
-        running = new Run(terms.Ticket, round, limits, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
-        given = terms.Drawn;
+        running = new Run(terms.Ticket, limits, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
+        (given, mayTravel, mostDrawn) = (terms.Drawn, terms.MayTravel, KeyedPlan.MostDraws);
         Require(
             terms.Ticket is null || (terms.Ticket.Version is { } version && (given?.LeaseVersion ?? version) == version),
             HomeReason.Unavailable);
@@ -39,44 +36,11 @@ internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAcc
 
     public void End()
     {
-        (running, given, refusal, hasRunPlan) = (null, null, null, false);
+        (running, given, hasRunPlan) = (null, null, false);
         Drawn.Clear();
     }
 
-    /// <summary>Returns the error that leaves the round to the home.</summary>
-    public DbException Refuse(HomeReason reason)
-    {
-        refusal ??= reason;
-        return evaluation.LeaveToHome();
-    }
-
-    public void Require(bool holds, HomeReason reason)
-    {
-        if (!holds)
-        {
-            throw Refuse(reason);
-        }
-    }
-
-    /// <summary>Runs BEGIN. The round must not have had a transaction.</summary>
-    public void BeginBlock(bool isReadOnly)
-    {
-        Require(Round is { Block: null, HasRows: false }, HomeReason.Command);
-        DateTimeOffset start = EvaluationContext.MomentOf(evaluation.TransactionTimestamp);
-        Round.Block = new BlockState(evaluation.Chance.NextUuid(), start, isReadOnly);
-    }
-
-    /// <summary>Gives the session storage's transaction. A round cannot use rows after the end of its transaction.</summary>
-    public Transaction Open(bool inBlock, bool isReadOnly)
-    {
-        Require(running?.Ticket is not null && !Round.HasRows && inBlock == (Round.Block is not null), HomeReason.Command);
-        Transaction? storage = Round.TryOpen(isReadOnly);
-        Require(storage is not null, HomeReason.Unavailable);
-        return storage!;
-    }
-
-    /// <summary>Runs COMMIT, which takes effect after the round.</summary>
-    public void NoteCommit() => Round.Commits = true;
+    public void Require(bool holds, HomeReason reason) => refusal.Require(holds, reason);
 
     /// <summary>Requires that a plan can run at an owner, and that the home has claimed none of its tables.</summary>
     /// <param name="isNested">The statement is one of a function or of a foreign key.</param>
@@ -105,6 +69,15 @@ internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAcc
             HomeReason.Unavailable);
     }
 
+    /// <summary>
+    /// Requires that no parent was missed because its commit has yet to arrive here. A parent that was found needs no such check.
+    /// </summary>
+    /// <param name="bucket">That of all parents that were looked for; null when a coordinator has looked for them.</param>
+    public void AdmitMissingParents(TableDef table, int? bucket) => Require(
+        table.Spread is not { } spread ? Ticket.HasCopy(table.SpaceId, locksKeys: false)
+        : bucket is not { } only || !Ticket.IsHere(spread, only) || Ticket.Admits(spread, only),
+        HomeReason.Unavailable);
+
     /// <summary>The value that a plan's key is going to get from its sequence; null when that is not known.</summary>
     public long? DrawnFor(KeyedPlan keyed) => given is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
 
@@ -114,25 +87,35 @@ internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAcc
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
+        List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed)) ?? throw refusal.Refuse(HomeReason.NoKey);
+
+        // Another owner would draw new values, and leave a gap.
+        if (mayTravel && Drawn.Count == 0 && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
+        {
+            throw refusal.SendTo(first);
+        }
+
         Require(!local.SharesView, HomeReason.OtherRows);
-        List<ShardAccess>? accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
-        Require(accesses is not null, HomeReason.NoKey);
-        return accesses!;
+        return accesses;
     }
 
     /// <summary>A table without a map has its rows at the home.</summary>
     public bool IsSpread(uint spaceId) => true;
 
-    public bool IsHere(Transaction local, SpreadTable table, int bucket, bool writes) => Ticket.Admits(table, bucket);
+    public bool IsHere(Transaction local, SpreadTable table, int bucket, bool writes)
+    {
+        bool isHere = Ticket.Admits(table, bucket);
+        mayTravel &= !isHere;
+        return isHere;
+    }
 
     public bool IsHereNow(Transaction local, SpreadTable table, int bucket) => Ticket.IsHere(table, bucket);
 
     public IShardedTransaction Begin(Transaction local, IsolationLevel isolation)
     {
         running!.Value.Limits.Watch();
-        IShardedTransaction? rows = Round.TryCoordinate(evaluation.Chance);
-        Require(rows is not null, HomeReason.OtherRows);
-        return rows!;
+        mayTravel = false;
+        return round.Coordinate();
     }
 
     /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
@@ -183,6 +166,5 @@ internal sealed class DirectAdmission(EvaluationContext evaluation) : ISpreadAcc
     }
 
     /// <summary>The running round, and what the session's catalog said at its start.</summary>
-    private readonly record struct Run(
-        IDirectTicket? Ticket, RoundTransaction Round, DirectLimits Limits, long CatalogVersion, bool AreWritesAudited);
+    private readonly record struct Run(IDirectTicket? Ticket, DirectLimits Limits, long CatalogVersion, bool AreWritesAudited);
 }

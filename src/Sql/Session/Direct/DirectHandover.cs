@@ -54,9 +54,11 @@ internal sealed class DirectHandover(
             return null;
         }
 
-        bool isDirect = StatementKinds.IsData(prepared.Planned.Statement)
-            ? prepared.Planned.Plan is { IsOfMoment: false } && ReferenceEquals(prepared.ReadUnder, plans.Cache)
-            : prepared.Failure is null;
+        PlannedStatement planned = prepared.Planned.Arguments ?? prepared.Planned;
+        bool isReadAlike = ReferenceEquals(prepared.ReadUnder, plans.Cache);
+        bool isDirect = StatementKinds.IsData(planned.Statement)
+            ? planned.Plan is { IsOfMoment: false } && isReadAlike
+            : prepared.Failure is null && (prepared.Block is null || isReadAlike);
         if (prepared.Told?.IsDirect != isDirect)
         {
             uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];

@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The pool of <see cref="RentedSession"/>s. They keep nothing of a client between rounds, so clients with the same profile share them.
+/// The pool of <see cref="RentedSession"/>s. They keep no client's state between rounds, so clients with one profile share them.
 ///
 /// A profile is MessagePack values: the id of who has logged in, the oid and the name of the database, then names and stored values of settings. Thread-safe.
 /// </summary>
@@ -13,11 +13,15 @@ public sealed class DirectSessions
     /// <summary>Sessions that wait for a round. With more, all are let go.</summary>
     private const int MostIdle = 512;
 
+    /// <summary>The same for the prepared statements that they keep, which count in their users' memory.</summary>
+    private const long MostIdleBytes = 8 << 20;
+
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
     private readonly Dictionary<byte[], Stack<RentedSession>> idle = new(SameBytes.Instance);
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int idleCount;
+    private long idleBytes;
     private int rented;
     private bool isClosing;
 
@@ -48,6 +52,11 @@ public sealed class DirectSessions
     /// </summary>
     public static bool InvalidatesStatements(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_stmt_invalidation"u8) >= 0;
 
+    /// <summary>True when the home has to watch how long a block of this client is idle.</summary>
+    public static bool LimitsIdleTime(ReadOnlySpan<byte> profile, BlockState block) =>
+        profile.IndexOf("idle_in_transaction_session_timeout"u8) >= 0
+        || block.Settings.Any(setting => setting.Name == "idle_in_transaction_session_timeout");
+
     /// <summary>A cheap test before <see cref="KeyFinder.ReaderOf"/>. False when only a primary may run the statement.</summary>
     public static bool MayPreferReplica(ReadOnlySpan<byte> profile, string sql) =>
         profile.IndexOf("read_preference"u8) >= 0 || sql.Contains("read_preference", StringComparison.OrdinalIgnoreCase);
@@ -71,7 +80,7 @@ public sealed class DirectSessions
     {
         lock (gate)
         {
-            if (idleCount >= MostIdle)
+            if (idleCount >= MostIdle || idleBytes >= MostIdleBytes)
             {
                 EndIdle();
             }
@@ -82,7 +91,7 @@ public sealed class DirectSessions
             }
 
             same.Push(session);
-            idleCount++;
+            (idleCount, idleBytes) = (idleCount + 1, idleBytes + session.KeptBytes);
             Leave();
         }
     }
@@ -115,7 +124,7 @@ public sealed class DirectSessions
             rented++;
             if (idle.TryGetValue(profile, out Stack<RentedSession>? same) && same.TryPop(out RentedSession? kept))
             {
-                idleCount--;
+                (idleCount, idleBytes) = (idleCount - 1, idleBytes - kept.KeptBytes);
                 return kept;
             }
         }
@@ -175,6 +184,6 @@ public sealed class DirectSessions
         }
 
         idle.Clear();
-        idleCount = 0;
+        (idleCount, idleBytes) = (0, 0);
     }
 }

@@ -15,10 +15,11 @@ public sealed class KeyFinder
     private readonly SessionCore core;
     private readonly SessionPlans plans;
     private readonly StatementRights rights;
-    private bool hasPlanned, changesPath;
+    private readonly ClientStatements statements;
+    private bool hasLimit, hasPlanned, changesPath;
 
-    internal KeyFinder(SessionCore core, SessionPlans plans, StatementRights rights) =>
-        (this.core, this.plans, this.rights) = (core, plans, rights);
+    internal KeyFinder(SessionCore core, SessionPlans plans, StatementRights rights, ClientStatements statements) =>
+        (this.core, this.plans, this.rights, this.statements) = (core, plans, rights, statements);
 
     /// <summary>The statements with a plan, in their order.</summary>
     public List<DirectStatement> Found { get; } = [];
@@ -29,8 +30,15 @@ public sealed class KeyFinder
     /// <summary>True when one of these begins a block.</summary>
     public bool BeginsBlock { get; private set; }
 
+    /// <summary>True when one of these is CALL or DO. Their keys show only when they run.</summary>
+    public bool HasCalls { get; private set; }
+
+    /// <summary>Where the session's database is placed; null when it is not.</summary>
+    public string? DatabasePlace => core.Transaction.Catalog.Catalog.Database.Replicaset;
+
     /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known.</summary>
-    public async ValueTask<HomeReason?> AddAsync(DirectText text)
+    /// <param name="name">That of a named prepared statement; else null.</param>
+    public async ValueTask<HomeReason?> AddAsync(DirectText text, string? name)
     {
         // The session would take the text of an unnamed statement for one in standard form.
         if (changesPath || text.Sql.Length > DirectText.Longest || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
@@ -38,8 +46,20 @@ public sealed class KeyFinder
             return HomeReason.Command;
         }
 
+        if (!hasLimit)
+        {
+            hasLimit = true;
+            core.Work.DirectLimits!.Begin(DirectLimits.LongestRun);
+        }
+
         try
         {
+            if (name is not null)
+            {
+                PlannedStatement prepared = (await statements.AddAsync(name, text).ConfigureAwait(false)).Planned;
+                return prepared.Plan is { } its ? Add(its, null) : AddCommand(prepared.Statement);
+            }
+
             if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
                 && (plans.KeptPlan()?.Plan ?? await PlanAsync(null).ConfigureAwait(false)) is { WantsConstants: false } plan
                 && plans.TryTakeLiterals(plan, out Datum[] literals))
@@ -54,7 +74,7 @@ public sealed class KeyFinder
         }
         catch (Exception wrong) when (HomeReasons.Of(wrong) is { } reason)
         {
-            return core.Evaluation.NeedsHome ? HomeReason.Function : reason;
+            return core.Refusal!.Reason ?? (core.Refusal.IsRefused ? HomeReason.Function : reason);
         }
     }
 
@@ -105,7 +125,7 @@ public sealed class KeyFinder
     {
         Found.Clear();
         core.Work.DirectLimits!.End();
-        (HasCommands, BeginsBlock, hasPlanned, changesPath) = (false, false, false, false);
+        HasCommands = BeginsBlock = HasCalls = hasLimit = hasPlanned = changesPath = false;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -117,6 +137,17 @@ public sealed class KeyFinder
 
         Found.Add(new DirectStatement(plan, parameters));
         return parameters is not null && parameters.Length != plan.ParameterTypes.Count ? HomeReason.Error : keyed.LikelyRefusal;
+    }
+
+    private HomeReason? AddCommand(Statement command)
+    {
+        HasCommands = true;
+        HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement;
+        BeginsBlock |= command is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
+
+        // No command runs here, so later names would be looked up in the wrong schemas.
+        changesPath = command is SetStatement { Name: SessionPath.Setting };
+        return null;
     }
 
     private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string key)
@@ -131,11 +162,7 @@ public sealed class KeyFinder
 
             if (!StatementKinds.IsData(statement))
             {
-                HasCommands = true;
-
-                // No command runs here, so later names would be looked up in the wrong schemas.
-                changesPath = statement is SetStatement { Name: SessionPath.Setting };
-                BeginsBlock |= statement is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
+                AddCommand(statement);
                 continue;
             }
 
@@ -156,7 +183,6 @@ public sealed class KeyFinder
         if (!hasPlanned)
         {
             hasPlanned = true;
-            core.Work.DirectLimits!.Begin(DirectLimits.LongestRun);
             await PoolThread.Anew;
         }
 

@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// An ordinary session that runs one round for a client whose own session is at the home (docs/internals/direct.md).
-/// It reports only successes. A round that fails, needs the client's session, or waits or runs for long, is taken back as a whole.
+/// A round that needs the client's session, waits or runs for long, or has an error that the home might not raise, is taken back.
 /// Used by one thread at a time.
 /// </summary>
 public sealed class RentedSession
@@ -12,18 +12,21 @@ public sealed class RentedSession
     private readonly SessionCore core;
     private readonly SessionParts parts;
     private readonly DirectAdmission admission;
+    private readonly RoundTransaction round;
+    private readonly RoundRefusal refusal;
     private readonly CarriedBlock carried;
+    private readonly ClientStatements statements;
     private readonly byte[] profile;
-    private BlockState? entered;
 
     /// <param name="adopted">The settings of the client's profile.</param>
     internal RentedSession(SessionCore core, byte[] profile, List<(string Name, string Value)> adopted)
     {
-        (this.core, this.profile, admission) = (core, profile, core.Direct!);
+        (this.core, this.profile, admission, round, refusal) = (core, profile, core.Direct!, core.Round!, core.Refusal!);
         parts = new SessionParts(core);
         carried = new CarriedBlock(core.Settings, core.Transaction);
         Sql = new SqlSession(core, parts);
-        Keys = new KeyFinder(core, parts.Plans, parts.Rights);
+        statements = new ClientStatements(core, parts.Plans, parts.Prepared);
+        Keys = new KeyFinder(core, parts.Plans, parts.Rights, statements);
         adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
         _ = core.Settings.TakeReports();
     }
@@ -33,6 +36,9 @@ public sealed class RentedSession
 
     public KeyFinder Keys { get; }
 
+    /// <inheritdoc cref="ClientStatements.Bytes"/>
+    internal long KeptBytes => statements.Bytes;
+
     /// <summary>
     /// Runs a round. Outside a block it also commits. The output may be shown unless the outcome has a refusal.
     /// A <see cref="DbException"/> is the end of a commit, which the client has to be told.
@@ -40,41 +46,45 @@ public sealed class RentedSession
     /// <param name="messages">Gives the round's messages to <see cref="Sql"/>.</param>
     public async ValueTask<RoundOutcome> RunAsync(RoundTerms terms, Func<ValueTask> messages)
     {
-        var round = new RoundTransaction(core.Engine.Database, terms, entered);
         DirectLimits limits = core.Work.DirectLimits!;
-        (HomeReason? refusal, BlockEnd end) = (HomeReason.Error, BlockEnd.None);
+        var outcome = new RoundOutcome(HomeReason.Error);
         Keys.Clear();
-        limits.Begin(entered is null ? DirectLimits.LongestRun : DirectLimits.LongestRunInBlock);
+        limits.Begin(round.Block is null ? DirectLimits.LongestRun : DirectLimits.LongestRunInBlock);
         Sql.Enter();
         try
         {
-            admission.Begin(terms, round, limits, core.Transaction, core.Login.UserId);
+            round.Begin(terms);
+            admission.Begin(terms, limits, core.Transaction, core.Login.UserId);
             for (int i = 0; i < terms.Prepared.Count; i++)
             {
-                await PrepareAsync(terms.Prepared[i].Name, terms.Prepared[i].Text).ConfigureAwait(false);
+                await statements.AddAsync(terms.Prepared[i].Name, terms.Prepared[i].Text).ConfigureAwait(false);
             }
 
             await messages().ConfigureAwait(false);
-            end = Conclude(round);
-            refusal = !round.HasRows || await TryKeepAsync(round, terms.Ticket!).ConfigureAwait(false) ? null
-                : admission.Refusal ?? (limits.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable);
+            BlockEnd end = Conclude();
+            outcome = !round.HasRows || await TryKeepAsync(terms.Ticket!).ConfigureAwait(false)
+                ? new RoundOutcome(null) { Block = round.Block, End = end }
+                : new RoundOutcome(terms.Ticket!.Refusal ?? (limits.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
         }
         catch (Exception error) when (!round.HasCommittedWrites && HomeReasons.Of(error) is { } reason)
         {
-            refusal = admission.Refusal
-                ?? (!core.Evaluation.NeedsHome ? reason : core.Transaction.IsStatementOpen ? HomeReason.Function : HomeReason.Command);
+            HomeReason own = !refusal.IsRefused ? reason : core.Transaction.IsStatementOpen ? HomeReason.Function : HomeReason.Command;
+            outcome = new RoundOutcome(refusal.Reason ?? terms.Ticket?.Refusal ?? own) { Owner = refusal.Owner };
         }
         finally
         {
             limits.End();
-            await EndAsync(round, isAnswered: refusal is null).ConfigureAwait(false);
+            await EndAsync(isAnswered: outcome.Refusal is null).ConfigureAwait(false);
         }
 
-        return new RoundOutcome(refusal) { Drawn = [.. admission.Drawn], Block = refusal is null ? round.Block : null, End = end };
+        return outcome with { Drawn = [.. admission.Drawn] };
     }
 
-    /// <inheritdoc cref="DirectAdmission.Refuse"/>
-    public DbException Refuse(HomeReason reason) => admission.Refuse(reason);
+    /// <inheritdoc cref="RoundTransaction.MayAnswerWith"/>
+    public bool MayAnswerWith(DbException error) => round.MayAnswerWith(error);
+
+    /// <inheritdoc cref="RoundRefusal.Refuse"/>
+    public DbException Refuse(HomeReason reason) => refusal.Refuse(reason);
 
     /// <summary>
     /// Commits a block. After false it is as it was, and the home has to take it over.
@@ -106,7 +116,8 @@ public sealed class RentedSession
         core.Notices.Clear();
         core.Clock.Drop();
         _ = core.Settings.TakeReports();
-        (entered, core.Evaluation.NeedsHome) = (null, false);
+        round.Clear();
+        refusal.Clear();
         core.Engine.Direct.GiveBack(profile, this);
     }
 
@@ -115,7 +126,12 @@ public sealed class RentedSession
     {
         try
         {
-            carried.Open(entered = block);
+            if ((round.Block = block) is not null)
+            {
+                core.Transaction.OpenBlock(block!);
+            }
+
+            carried.Replay(block);
             return true;
         }
         catch (Exception full) when (HomeReasons.Of(full) is not null)
@@ -127,50 +143,28 @@ public sealed class RentedSession
     /// <summary>Closes a session that was given back.</summary>
     internal void Close()
     {
+        statements.Clear();
         core.Work.Dispose();
         core.Settings.End();
     }
 
-    /// <summary>Prepares a statement of the client. It must get the types and columns that the client relies on.</summary>
-    private async ValueTask PrepareAsync(string name, DirectText text)
-    {
-        string key = text.PlanKey;
-        if (parts.Plans.Find(key) is null && !BriefPlans.IsBriefCommand(text.Sql))
-        {
-            await PoolThread.Anew;
-        }
-
-        core.Work.Begin(null);
-        try
-        {
-            PreparedStatement again = parts.Prepared.Prepare(name, text.Sql, text.ParameterOids!, key);
-            uint definitions = text.Definitions != 0 && again.Planned.Plan is { } plan ? DefinitionStamp.Of(plan) : 0;
-            admission.Require(DirectText.ShapeOf(again, definitions) == text.Shape, HomeReason.Error);
-        }
-        finally
-        {
-            core.Work.End();
-        }
-    }
-
     /// <summary>Checks that the round has left nothing in the session that its block cannot carry.</summary>
-    private BlockEnd Conclude(RoundTransaction round)
+    private BlockEnd Conclude()
     {
-        admission.Require(!core.Evaluation.NeedsHome, HomeReason.Function);
+        refusal.Require(!refusal.IsRefused, HomeReason.Function);
         if (!core.Transaction.InBlock)
         {
-            return round.Block is null ? BlockEnd.None : round.Commits ? BlockEnd.Commit : BlockEnd.Rollback;
+            return round.End;
         }
 
-        admission.Require(!parts.Portals.HasUnfinished, HomeReason.Command);
-        admission.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
-        round.Block = carried.TryDescribe(round.Block!);
-        admission.Require(round.Block is not null, HomeReason.Command);
+        refusal.Require(!parts.Portals.HasUnfinished, HomeReason.Command);
+        refusal.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
+        round.Block = carried.TryDescribe(round.Block!) ?? throw refusal.Refuse(HomeReason.Command);
         return BlockEnd.None;
     }
 
     /// <summary>Keeps or commits the round, and waits until all that it shows is durable. Returns false when it must be repeated.</summary>
-    private async ValueTask<bool> TryKeepAsync(RoundTransaction round, IDirectTicket ticket)
+    private async ValueTask<bool> TryKeepAsync(IDirectTicket ticket)
     {
         core.Clock.BeginEnd();
         if (await round.TryKeepAsync().ConfigureAwait(false) is not { } lsn)
@@ -199,7 +193,7 @@ public sealed class RentedSession
         return true;
     }
 
-    private async ValueTask EndAsync(RoundTransaction round, bool isAnswered)
+    private async ValueTask EndAsync(bool isAnswered)
     {
         try
         {

@@ -8,7 +8,11 @@ namespace Picodata.Sql;
 /// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
 public readonly record struct RoundTerms(
     IDirectTicket? Ticket, IReadOnlyList<(string Name, DirectText Text)> Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
-    CancellationToken Lost = default);
+    CancellationToken Lost = default)
+{
+    /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
+    public bool MayTravel { get; init; }
+}
 
 /// <summary>What a round has left.</summary>
 /// <param name="Refusal">Not null when the round was taken back, and the home has to run it.</param>
@@ -17,7 +21,13 @@ public readonly record struct RoundOutcome(HomeReason? Refusal)
     /// <summary>The values that it has drawn from sequences, also if it was taken back.</summary>
     public DrawnValue[] Drawn { get => field ?? []; init; }
 
-    /// <summary>The block that it has begun or continued; null for none.</summary>
+    /// <summary>With a refusal: the replicaset that has the round's first rows, and should run it. Else null.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>
+    /// The block that it has begun or continued; null for none. After a rollback it has fewer statements than the owners, and the
+    /// client's instance has to tell them.
+    /// </summary>
     public BlockState? Block { get; init; }
 
     /// <summary>The client's instance still has to do this to <see cref="Block"/>.</summary>

@@ -1,25 +1,26 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// Owns the rows that one round reads and writes in a rented session. That session's commit or rollback changes none of them.
+/// Owns the rows that the current round of a rented session reads and writes. That session's commit or rollback changes none of them.
 /// So the whole round can be taken back until <see cref="TryKeepAsync"/>.
 /// </summary>
-/// <param name="block">The block that was open before the round; null for none.</param>
-internal sealed class RoundTransaction(Database database, RoundTerms terms, BlockState? block)
+internal sealed class RoundTransaction(Database database, EvaluationContext evaluation, RoundRefusal refusal)
 {
+    private RoundTerms terms;
     private IDirectBlock? part;
     private Transaction? storage;
     private IShardedTransaction? elsewhere;
-    private bool isKept;
+    private bool commits, isGivenUp, undoesEarlierRounds, isKept;
 
-    /// <summary>Also after the round has ended it. Null when the round has had none.</summary>
-    public BlockState? Block { get; set; } = block;
+    /// <summary>The client's block, also after the round has ended it. Null when the round has had none.</summary>
+    public BlockState? Block { get; set; }
 
-    /// <summary>True when the session has committed.</summary>
-    public bool Commits { get; set; }
+    /// <summary>What the client's instance has to do to a block that the session has left.</summary>
+    public BlockEnd End => Block is null ? BlockEnd.None : commits ? BlockEnd.Commit : BlockEnd.Rollback;
 
     /// <summary>True when <see cref="TryKeepAsync"/> has committed writes.</summary>
     public bool HasCommittedWrites { get; private set; }
@@ -27,50 +28,120 @@ internal sealed class RoundTransaction(Database database, RoundTerms terms, Bloc
     /// <summary>True from the first use of rows. A round has at most one transaction.</summary>
     public bool HasRows { get; private set; }
 
-    /// <summary>Begins a transaction, or enters this replicaset's part of the block. Null when that part is lost.</summary>
-    public Transaction? TryOpen(bool isReadOnly)
+    private IDirectTicket Ticket => terms.Ticket!;
+
+    public void Begin(RoundTerms given) => terms = given;
+
+    /// <summary>Runs BEGIN. The round must not have had a transaction.</summary>
+    public void BeginBlock(bool isReadOnly)
     {
+        refusal.Require(Block is null && !HasRows, HomeReason.Command);
+        Block = new BlockState(evaluation.Chance.NextUuid(), EvaluationContext.MomentOf(evaluation.TransactionTimestamp), isReadOnly);
+    }
+
+    /// <summary>Begins a transaction, or enters this replicaset's part of the block.</summary>
+    public Transaction Open(bool inBlock, bool isReadOnly)
+    {
+        refusal.Require(terms.Ticket is not null && !HasRows && !undoesEarlierRounds && inBlock == (Block is not null), HomeReason.Command);
         HasRows = true;
-        IDirectRows rows = terms.Ticket!.Rows;
-        return storage = Block is null
-            ? database.BeginTransaction(IsolationLevel.ReadCommitted, isReadOnly)
-            : (part = rows.Enter(Block.Id, Block.StatementsAt(rows.Replicaset), terms.Lost))?.Transaction;
+        part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), terms.Lost);
+        storage = Block is null ? database.BeginTransaction(IsolationLevel.ReadCommitted, isReadOnly) : part?.Transaction;
+        return storage ?? throw refusal.Refuse(HomeReason.Unavailable);
     }
 
     /// <inheritdoc cref="IDirectTicket.Coordinate"/>
-    public IShardedTransaction? TryCoordinate(Random chance) =>
-        elsewhere = terms.Ticket!.Coordinate(storage!, Block?.Id ?? chance.NextUuid(), Block?.Parts ?? []);
+    public IShardedTransaction Coordinate() =>
+        elsewhere = Ticket.Coordinate(storage!, Block?.Id ?? evaluation.Chance.NextUuid(), Block?.Parts ?? [])
+            ?? throw refusal.Refuse(HomeReason.OtherRows);
 
-    /// <summary>Adds the round to its block, or else commits it. Returns the LSN to wait for; null when it must be taken back.</summary>
+    /// <summary>Runs COMMIT, which takes effect after the round. The home could not repeat it after parts were rolled back.</summary>
+    public void Commit()
+    {
+        refusal.Require(!undoesEarlierRounds, HomeReason.Command);
+        commits = true;
+    }
+
+    /// <summary>Gives up the round's own rows, and what earlier rounds have done since the block had these parts.</summary>
+    public void RollbackTo(IReadOnlyList<BlockPart> parts)
+    {
+        if (commits)
+        {
+            return;
+        }
+
+        isGivenUp = HasRows;
+        if (Block is not null && !Block.Parts.SequenceEqual(parts))
+        {
+            (Block, undoesEarlierRounds) = (Block with { Parts = parts }, true);
+        }
+    }
+
+    /// <summary>True when the home would raise this error too, as long as the ticket holds.</summary>
+    public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused && DataErrors.Include(error);
+
+    /// <summary>
+    /// Adds the round to its block, or else commits it. A round that was rolled back only checks what it has read.
+    /// Returns the LSN to wait for; null when the round must be repeated.
+    /// </summary>
     public async ValueTask<long?> TryKeepAsync()
     {
-        IDirectTicket ticket = terms.Ticket!;
+        // This includes what a statement has read before it failed.
+        long read = isGivenUp ? storage!.RestsOnLsn : storage!.ReadLsn;
+        if (isGivenUp)
+        {
+            return await TakeBackAsync().ConfigureAwait(false) && Ticket.Holds ? read : null;
+        }
+
         if (part is not null)
         {
-            if (!(isKept = await part.TryKeepAsync(ticket).ConfigureAwait(false)))
+            if (!(isKept = await part.TryKeepAsync(Ticket).ConfigureAwait(false)))
             {
                 return null;
             }
 
-            string here = ticket.Rows.Replicaset;
-            Block = Block!.With([new BlockPart(here, Block.StatementsAt(here) + 1, part.HasWritten), .. ticket.OtherParts]);
-            return 0;
+            string here = Ticket.Rows.Replicaset;
+            Block = Block!.With([new BlockPart(here, Block.StatementsAt(here) + 1, part.HasWritten), .. Ticket.OtherParts]);
+            return read;
         }
 
-        bool writes = storage!.HasWrites || elsewhere?.HasWrites == true;
-        if (!Commits || (writes && !terms.MayCommit) || await ticket.CommitAsync(storage).ConfigureAwait(false) is not { } lsn)
+        bool writes = storage.HasWrites || elsewhere?.HasWrites == true;
+        if (!commits || (writes && !terms.MayCommit) || await Ticket.CommitAsync(storage).ConfigureAwait(false) is not { } lsn)
         {
             return null;
         }
 
         storage.Dispose();
         (storage, elsewhere, HasCommittedWrites) = (null, null, writes);
-        return lsn;
+        return Math.Max(read, lsn);
     }
 
     /// <summary>Takes back what was not kept, and frees the block's part for its next step.</summary>
     /// <param name="isAnswered">False when the client hears nothing of the round.</param>
     public async ValueTask EndAsync(bool isAnswered)
+    {
+        if (!isKept)
+        {
+            await TakeBackAsync().ConfigureAwait(false);
+            return;
+        }
+
+        if (!isAnswered)
+        {
+            part!.GiveUp();
+        }
+
+        part!.Dispose();
+    }
+
+    /// <summary>Forgets the round and the block.</summary>
+    public void Clear()
+    {
+        (terms, part, storage, elsewhere, Block) = (default, null, null, null, null);
+        commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
+    }
+
+    /// <summary>Returns false when another part of the block has not confirmed it.</summary>
+    private async ValueTask<bool> TakeBackAsync()
     {
         using IDirectBlock? entered = part;
         if (entered is null)
@@ -78,13 +149,8 @@ internal sealed class RoundTransaction(Database database, RoundTerms terms, Bloc
             elsewhere?.Dispose();
             storage?.Dispose();
         }
-        else if (!isKept)
-        {
-            await entered.TakeBackAsync(terms.Ticket!).ConfigureAwait(false);
-        }
-        else if (!isAnswered)
-        {
-            entered.GiveUp();
-        }
+
+        (part, storage, elsewhere) = (null, null, null);
+        return entered is null || await entered.TakeBackAsync(Ticket).ConfigureAwait(false);
     }
 }

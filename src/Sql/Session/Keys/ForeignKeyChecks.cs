@@ -18,7 +18,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class ForeignKeyChecks(
     SessionTransaction transaction, EvaluationContext evaluation, OwnerRights ownerRights, StatementFrame frame,
-    StatementRunner runner, DeferredKeys deferred, KeyRows keyRows)
+    StatementRunner runner, DeferredKeys deferred, KeyRows keyRows, RoundRefusal? refusal)
 {
     private readonly Dictionary<uint, KeyLink> keyLinks = [];
     private CatalogState? catalogOfKeyLinks;
@@ -61,19 +61,21 @@ internal sealed class ForeignKeyChecks(
 
         foreach (KeyBatch batch in batches)
         {
-            // A direct statement defers nothing: a parent that exists stays, and the home handles one that is missing.
-            if (batch.Action == KeyAction.NoAction && !transaction.IsDirect && deferred.IsDeferred(batch.Key))
+            bool isDeferred = batch.Action == KeyAction.NoAction && deferred.IsDeferred(batch.Key);
+            if (isDeferred && refusal is null)
             {
                 deferred.Add(batch, transaction.Stamp);
+                continue;
             }
-            else if (batch.Kind == KeyEvent.Referred)
+
+            try
             {
-                await CheckParentsAsync(batch, mayHaveChanged: hasActed).ConfigureAwait(false);
+                await CheckAsync(batch, hasActed).ConfigureAwait(false);
             }
-            else if (batch.Action is KeyAction.NoAction or KeyAction.SetDefault || (batch.Writes && transaction.Storage!.KeepsView))
+            catch (DbException violation) when (isDeferred && violation.SqlState == SqlStates.ForeignKeyViolation)
             {
-                // A default may equal the removed key. An action misses children that its snapshot lacks.
-                await CheckChildrenAsync(batch).ConfigureAwait(false);
+                // A rented session defers nothing: a parent that exists stays, and the home handles one that is missing.
+                throw refusal!.Refuse(HomeReason.Error);
             }
         }
     }
@@ -139,6 +141,19 @@ internal sealed class ForeignKeyChecks(
                 batches.AddRange(more.Batches);
             }
         }
+    }
+
+    private ValueTask CheckAsync(KeyBatch batch, bool hasActed)
+    {
+        if (batch.Kind == KeyEvent.Referred)
+        {
+            return CheckParentsAsync(batch, mayHaveChanged: hasActed);
+        }
+
+        // A default may equal the removed key. An action misses children that its snapshot lacks.
+        return batch.Action is KeyAction.NoAction or KeyAction.SetDefault || (batch.Writes && transaction.Storage!.KeepsView)
+            ? CheckChildrenAsync(batch)
+            : default;
     }
 
     /// <summary>23503 unless all new values of children have a parent.</summary>

@@ -30,7 +30,8 @@ internal sealed class KeyRows(
         WaitingTables.RequireRows(link.Parent);
         List<Datum[]>? few = areMany || !isSpread ? null : areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
         await KeepPlacesAsync(link.Parent, isParent: true).ConfigureAwait(false);
-        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, few is null ? null : BucketOf(link, few));
+        int? bucket = few is null ? null : BucketOf(link, few);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, bucket);
         List<Datum[]>? missing = null;
         for (int i = 0; i < all.Count; i++)
         {
@@ -46,6 +47,11 @@ internal sealed class KeyRows(
             {
                 (missing ??= []).Add(all[i]);
             }
+        }
+
+        if (missing is not null)
+        {
+            direct?.AdmitMissingParents(link.Parent, bucket);
         }
 
         transaction.EndStatement();

@@ -56,6 +56,7 @@ internal sealed partial class TransactionalBlocks(
         var rows = new List<Datum[]>();
         if (statement is ExplainStatement explain)
         {
+            evaluation.RequireHome();
             if (explain.Has("analyze") || explain.Facets.Any(facet => facet is { Name: "format", Value: not "text" }))
             {
                 throw Refusals.Unsupported("EXPLAIN of a DO block with ANALYZE or FORMAT", "Explain its statements one by one.");

@@ -16,7 +16,7 @@ internal sealed class SessionPlans(
 {
     private readonly StatementNormalizer normalizer = new();
     private PlanCache cache = null!;
-    private int plansOfSettings = -1;
+    private (LiteralSettings Literals, DateStyle Style) plansOfSettings;
     private SearchPath? plansOfPath;
 
     /// <summary>The shared cache for the session's current settings and search path.</summary>
@@ -25,11 +25,12 @@ internal sealed class SessionPlans(
         get
         {
             SearchPath path = transaction.Catalog.Catalog.Path;
-            if (plansOfSettings != settings.Version || !ReferenceEquals(plansOfPath, path))
+            TypeContext types = settings.Types;
+            if (!ReferenceEquals(plansOfPath, path) || !plansOfSettings.Literals.AreThoseOf(types)
+                || plansOfSettings.Style != types.DateStyle)
             {
                 // Other sessions cannot use plans for a path with this session's temporary schema.
-                (plansOfSettings, plansOfPath) = (settings.Version, path);
-                TypeContext types = settings.Types;
+                (plansOfSettings, plansOfPath) = ((LiteralSettings.Of(types), types.DateStyle), path);
                 cache = path.Temporary is not null
                     ? engine.Plans.NewPrivate()
                     : engine.Plans.For(

@@ -12,4 +12,7 @@ internal sealed record Savepoint(string Name, long Stamp, TransactionMark? Stora
     public TransactionCharacteristics Modes { get; init; }
 
     public int Channels { get; init; }
+
+    /// <summary>In a rented session: what earlier rounds of the block had done.</summary>
+    public IReadOnlyList<BlockPart> Parts { get; init; } = [];
 }

@@ -25,7 +25,8 @@ internal sealed class SessionActivity(
             : null,
         QueryStart = EvaluationContext.TimestampOf(away.StartedAt),
         StateChange = EvaluationContext.TimestampOf(away.EndedAt ?? away.StartedAt),
-        State = away.EndedAt is null ? "active" : away.Block is null ? "idle" : "idle in transaction",
+        State = away.EndedAt is null ? "active" : away.Block is null ? "idle"
+            : away.IsFailed ? "idle in transaction (aborted)" : "idle in transaction",
         Query = away.Query,
         Direct = away,
     };

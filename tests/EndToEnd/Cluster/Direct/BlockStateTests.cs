@@ -73,8 +73,6 @@ public sealed class BlockStateTests(DirectCluster cluster)
             await RunAsync(client, "SET app.a = 'start'");
             await RunAsync(atHome, "SET app.a = 'start'; SET direct_statements = off");
             string[] script = [.. Block(chance), .. Block(chance), Step(chance)];
-
-            // The client runs its whole script first, so that its blocks are not handed over for being idle.
             Assert.Equal(await RunAllAsync(client, script, t), await RunAllAsync(atHome, script, twin));
         }
 

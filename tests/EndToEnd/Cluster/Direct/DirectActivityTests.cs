@@ -71,7 +71,7 @@ public sealed class DirectActivityTests(DirectCluster cluster)
         const string locks = "(SELECT string_agg(relation::regclass::text, ' ' ORDER BY relation) FROM pg_locks l "
             + "WHERE l.pid = a.pid AND mode = 'RowExclusiveLock' AND granted)";
 
-        // The home takes an idle block over after 100 ms, so a look may come too late.
+        // The home takes the block over when the renewal of a lease is late.
         await cluster.Processes.UntilAsync("the block is seen before it is handed over", async () =>
         {
             await using NpgsqlConnection client = await cluster.BeginAsync(first, at: instance);

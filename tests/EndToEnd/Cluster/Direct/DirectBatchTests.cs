@@ -119,7 +119,7 @@ public sealed class DirectBatchTests(DirectCluster cluster)
     private string Statement(Random chance, string t)
     {
         (long key, int number) = (AnyKey(chance), chance.Next(1, 100));
-        return chance.Next(50) switch
+        return chance.Next(60) switch
         {
             < 5 => "BEGIN",
             < 11 => "COMMIT",
@@ -136,6 +136,11 @@ public sealed class DirectBatchTests(DirectCluster cluster)
             < 47 => $"INSERT INTO log_{t} VALUES ({key})",
             < 48 => $"SELECT 1 / (n % 2) FROM {t} WHERE id = {key}",
             < 49 => "BEGIN READ ONLY",
+            < 51 => $"INSERT INTO {t} VALUES ({key})",
+            < 52 => $"INSERT INTO log_{t} VALUES ({cluster.Keys[20]})",
+            < 55 => $"CALL try_{t}({key}, {AnyKey(chance)})",
+            < 57 => $"SAVEPOINT s{number % 2}",
+            < 59 => $"ROLLBACK TO s{number % 2}",
             _ => "SELECT 1",
         };
     }
@@ -152,7 +157,7 @@ public sealed class DirectBatchTests(DirectCluster cluster)
             $"SELECT count(*) FROM pg_stat_activity JOIN _pico_direct_session USING (pid) WHERE application_name = '{name}'") is 1L;
     }
 
-    /// <summary>A table with rows at all replicasets, a log with a serial column, and a user who owns both.</summary>
+    /// <summary>A table with rows at all replicasets, a log with a serial column, a user who owns both, and a procedure.</summary>
     private async Task<string> TablesAsync()
     {
         string t = await cluster.TableAsync();
@@ -160,6 +165,14 @@ public sealed class DirectBatchTests(DirectCluster cluster)
             $"""
             INSERT INTO {t} VALUES ({Other}), ({cluster.HomeKey});
             CREATE TABLE log_{t} (k bigint REFERENCES {t}, id serial, PRIMARY KEY (k, id)) DISTRIBUTED BY (k);
+            CREATE PROCEDURE try_{t}(a bigint, b bigint) LANGUAGE plpgsql AS $$
+            BEGIN
+                UPDATE {t} SET n = n + 1 WHERE id = a;
+                UPDATE {t} SET n = n + 2 / (n % 2) WHERE id = b;
+            EXCEPTION WHEN division_by_zero THEN
+                RAISE NOTICE 'even';
+                UPDATE {t} SET n = n + 3 / (n % 3) WHERE id = b;
+            END $$;
             CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5;
             ALTER TABLE {t} OWNER TO raw_{t};
             ALTER TABLE log_{t} OWNER TO raw_{t}

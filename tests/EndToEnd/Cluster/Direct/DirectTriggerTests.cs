@@ -76,7 +76,7 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     }
 
     [Fact]
-    public async Task A_function_that_writes_runs_at_the_clients_instance_unless_it_needs_the_home()
+    public async Task A_function_that_writes_is_direct_unless_it_needs_the_home()
     {
         string t = await cluster.TableAsync();
         await cluster.AtHomeAsync(
@@ -96,7 +96,8 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         await cluster.UntilDirectAsync(client, $"SELECT add_{t}({cluster.OtherKeys[0]})");
 
         Assert.Equal((1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.HomeKey})"));
-        Assert.Equal((-1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
+        await cluster.UntilDirectAsync(client, $"SELECT add_{t}({cluster.Keys[20]})");
+        Assert.Equal(-1, await RunAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
     }
 
     [Theory]

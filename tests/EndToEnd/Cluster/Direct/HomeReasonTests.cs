@@ -23,9 +23,9 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("other_rows", "SELECT sum_{t}({key}, {other})"),
         ("other_rows", "BEGIN|INSERT INTO c_{t} VALUES ({key}, 1), ({other}, 1)"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
-        ("error", "SELECT 1 / n FROM {t} WHERE id = {key}"),
+        ("error", "SELECT absent FROM {t} WHERE id = {key}"),
         ("too_long", "SELECT repeat('x', 100000) FROM {t} WHERE id = {key}"),
-        ("idle", "BEGIN|SELECT n FROM {t} WHERE id = {key}"),
+        ("idle", "SET idle_in_transaction_session_timeout = 9000|BEGIN|SELECT n FROM {t} WHERE id = {key}"),
         ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
     ];
 

@@ -1,6 +1,5 @@
 using Picodata.Harness;
 using Picodata.Sql;
-using Picodata.Storage;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
@@ -39,7 +38,7 @@ public sealed class RentedSessionTests : IAsyncLifetime
     [InlineData(Add, false, HomeReason.Unavailable, 0)]
     [InlineData($"{Add}; commit; {Add}", true, HomeReason.Command, 0)]
     [InlineData($"{Add}; commit; select 1 / 0", true, HomeReason.Command, 0)]
-    [InlineData($"{Add}; rollback; set local work_mem = '8MB'", true, HomeReason.Unavailable, 0)]
+    [InlineData($"{Add}; rollback; set local work_mem = '8MB'", true, null, 0)]
     [InlineData($"{Add}; begin", true, HomeReason.Command, 0)]
     [InlineData($"{Add}; lock table t", true, HomeReason.Command, 0)]
     [InlineData($"{Add}; set work_mem = '8MB'", true, HomeReason.Command, 0)]
@@ -91,9 +90,24 @@ public sealed class RentedSessionTests : IAsyncLifetime
         Assert.Equal(BlockEnd.Rollback, (await RunAsync("rollback; set local lock_timeout = 1; commit", block)).End);
     }
 
+    [Fact]
+    public async Task A_rollback_to_a_savepoint_leaves_the_parts_and_settings_that_the_block_had_then()
+    {
+        BlockPart[] first = [new("a", 1, false)], later = [new("a", 3, true), new("b", 1, true)];
+        BlockState begun = (await RunAsync("begin; set local lock_timeout = 60", null)).Block! with { Parts = first };
+        BlockState block = (await RunAsync("set local lock_timeout = 70; savepoint a; set local lock_timeout = 80", begun)).Block!;
+        block = block with { Parts = later, IsFailed = true };
+
+        BlockState after = (await RunAsync("rollback to a", block)).Block!;
+
+        Assert.Equal(first, after.Parts);
+        Assert.Equal((false, "70"), (after.IsFailed, after.Settings.Single().Value));
+        Assert.Equal(BlockEnd.Rollback, (await RunAsync("commit", block)).End);
+        Assert.Equal(HomeReason.Command, (await RunAsync("rollback to a; commit", block)).Refusal);
+        Assert.Equal(HomeReason.Command, (await RunAsync($"rollback to a; {Add}", block, new OpenTicket())).Refusal);
+    }
+
     [Theory]
-    [InlineData("set local lock_timeout = 70; savepoint a")]
-    [InlineData("savepoint a; rollback to a")]
     [InlineData("set transaction read only")]
     [InlineData("commit and chain")]
     [InlineData("commit; begin isolation level serializable")]
@@ -123,24 +137,5 @@ public sealed class RentedSessionTests : IAsyncLifetime
         {
             session.GiveBack();
         }
-    }
-
-    private sealed class OpenTicket : IDirectTicket
-    {
-        public IDirectRows Rows => null!;
-
-        public long? Version => 1;
-
-        public bool Has(SpreadTable table, bool writes) => true;
-
-        public bool HasCopy(uint spaceId, bool locksKeys) => true;
-
-        public bool Admits(SpreadTable table, int bucket) => true;
-
-        public Task? WaitForChanges(uint[] spaces) => null;
-
-        public Task? WaitForPrepared(uint[] spaces, int bucket) => null;
-
-        public ValueTask<long?> CommitAsync(Transaction transaction) => new(transaction.Commit());
     }
 }

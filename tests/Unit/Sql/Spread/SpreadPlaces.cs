@@ -44,6 +44,8 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     /// <summary>The databases of the other replicasets, by their names.</summary>
     public IReadOnlyDictionary<string, Database> Owners => owners;
 
+    public IReadOnlyDictionary<string, ModelledDisk> OwnerDisks { get; private init; } = null!;
+
     /// <summary>The engines of the other replicasets. Each begins with its first copy of the global rows.</summary>
     public IReadOnlyDictionary<string, SqlEngine> Engines => engines;
 
@@ -89,12 +91,14 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         Func<SqlEngineOptions, SqlEngineOptions>? settle = null)
     {
         var owners = new Dictionary<string, Database>();
+        var disks = new Dictionary<string, ModelledDisk>();
         for (int i = 1; i < places; i++)
         {
-            owners.Add($"owner{i}", await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(new ModelledDisk(i)), CancellationToken.None));
+            var environment = new StorageEnvironment(disks[$"owner{i}"] = new ModelledDisk(i));
+            owners.Add($"owner{i}", await Database.OpenAsync(new StorageOptions { Directory = "/data" }, environment, default));
         }
 
-        var opened = new SpreadPlaces(owners);
+        var opened = new SpreadPlaces(owners) { OwnerDisks = disks };
         opened.Bench = await SqlBench.OpenAsync(makeShards: opened.MakeCoordinator, clock: clock, settle: options => (settle?.Invoke(options) ?? options) with
         {
             ExchangePeers = opened.Connect(Home, () => opened.Bench.Engine),

@@ -1,0 +1,29 @@
+namespace Picodata.PgWire;
+
+/// <summary>Looks into the messages that answer a direct round.</summary>
+internal static class AnswerFrames
+{
+    /// <summary>The part before the CommandComplete of a COMMIT.</summary>
+    public static ReadOnlySpan<byte> BeforeCommit(ReadOnlyMemory<byte> answer)
+    {
+        (ReadOnlyMemory<byte> rest, int length) = (answer, 0);
+        while (DirectRound.Take(ref rest) is var (type, body) && !(type == (byte)'C' && body.Span.SequenceEqual("COMMIT\0"u8)))
+        {
+            length = answer.Length - rest.Length;
+        }
+
+        return answer.Span[..length];
+    }
+
+    /// <summary>The bodies of the messages of one type.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> OfType(ReadOnlyMemory<byte> answer, char wanted)
+    {
+        while (DirectRound.Take(ref answer) is var (type, body))
+        {
+            if (type == wanted)
+            {
+                yield return body;
+            }
+        }
+    }
+}
