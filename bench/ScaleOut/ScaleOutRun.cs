@@ -4,82 +4,56 @@ namespace Picodata.Bench;
 
 /// <summary>
 /// Measures what a transaction costs the busiest process on two and four replicasets, against one. That process would limit a cluster
-/// of separate machines. Each replicaset has one instance and the rows of eight clients, so that commits share their syncs alike.
+/// of separate machines. Each replicaset has eight clients, so that commits share their syncs alike.
+///
+/// Processes that share a machine make each other's work dearer. So the peer of a cluster is as many unrelated instances, which run the
+/// same workload together just before it.
 /// </summary>
 internal sealed class ScaleOutRun(string root, int seconds)
 {
-    private const int ClientsPerReplicaset = 8, WarmSeconds = 1;
+    private const int WarmSeconds = 1;
 
     /// <summary>A client has then run each kind of transaction three times, so its driver has prepared their statements.</summary>
     private const int WarmTransactions = 20;
 
     private static readonly Workload[] Workloads =
     [
-        TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Batch, TenantWorkloads.Read,
-        TenantWorkloads.Transfer,
+        TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Batch, TenantWorkloads.Procedure,
+        TenantWorkloads.Read, TenantWorkloads.Transfer,
     ];
 
-    /// <summary>Microseconds for each transaction on one replicaset.</summary>
-    private readonly Dictionary<Workload, double> baseline = [];
+    private readonly List<LoadedCluster> singles = [];
 
-    private HomeTransactions atHome = new();
+    /// <summary>Microseconds for each transaction of one instance that has the machine to itself.</summary>
+    private readonly Dictionary<Workload, double> alone = [];
+
+    /// <summary>What the running instances use at rest. The unrelated ones come first.</summary>
+    private ClusterUsage? idle;
 
     public async Task RunAsync()
     {
-        foreach (int replicasets in new[] { 1, 2, 4 })
+        try
         {
-            atHome = new HomeTransactions();
-            NodePlan[] plans = [.. ClusterProcesses.Apart(replicasets).Select(atHome.Watch)];
-            await using ClusterProcesses cluster =
-                await ClusterProcesses.StartAsync(Path.Combine(root, $"of{replicasets}"), 1, plans, "--log-level", "warn");
-            InstanceProcess[] instances = [.. cluster.Running];
-            int[][] keys = await LoadAsync(cluster, instances);
-            foreach (Workload workload in Workloads)
+            foreach (int replicasets in new[] { 1, 2, 4 })
             {
-                await MeasureAsync(workload, instances, keys, isRouted: true);
-                if (replicasets > 1)
+                while (singles.Count < replicasets)
                 {
-                    await MeasureAsync(workload, instances, keys, isRouted: false);
+                    singles.Add(await LoadedCluster.StartAsync(Path.Combine(root, $"single{singles.Count}"), 1));
                 }
 
-                await CheckAsync(workload, instances[0]);
+                await using LoadedCluster? cluster =
+                    replicasets > 1 ? await LoadedCluster.StartAsync(Path.Combine(root, $"of{replicasets}"), replicasets) : null;
+                idle = null;
+                foreach (Workload workload in Workloads)
+                {
+                    double peer = await MeasureSinglesAsync(workload, cluster);
+                    await (cluster is null ? Task.CompletedTask : CompareAsync(workload, cluster, peer));
+                }
             }
         }
-    }
-
-    /// <summary>Returns the distribution keys whose rows each instance holds.</summary>
-    private static async Task<int[][]> LoadAsync(ClusterProcesses cluster, InstanceProcess[] instances)
-    {
-        InstanceProcess home = instances[0];
-        await home.ScalarAsync($"{TpccTables.Definitions}; {TenantWorkloads.Definitions}; CREATE TABLE candidate (id int PRIMARY KEY)");
-        await home.ScalarAsync("INSERT INTO candidate SELECT generate_series(1, 200)");
-        await home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
-        await ShardsRun.UntilSharedAsync(cluster, instances.Length);
-        int[][] keys = await Task.WhenAll(instances.Select(async instance => ((int[])(await home.ScalarAsync($"""
-            SELECT array_agg(c.id ORDER BY c.id) FROM candidate c
-            JOIN _pico_bucket b ON c.bucket_id BETWEEN b.bucket_id_start AND b.bucket_id_end
-            JOIN _pico_instance i ON i.replicaset_name = b.current_replicaset_name
-            JOIN _pico_peer_address a ON a.raft_id = i.raft_id WHERE a.address = '{instance.IprotoAddress}'
-            """))!)[..ClientsPerReplicaset]));
-        foreach ((int key, int owner) in keys.SelectMany((own, owner) => own.Select(key => (key, owner))))
+        finally
         {
-            await home.ScalarAsync($"{TpccTables.Rows(key)}; {TenantWorkloads.Rows(key)}");
-            await home.ScalarAsync(PlacedTenants.Schema(key, $"default_{owner + 1}"));
-        }
-
-        await cluster.UntilAsync("the placed tables have arrived", async () => await home.ScalarAsync(PlacedMoveRun.Pending) is 0L);
-        await home.ScalarAsync("ANALYZE");
-        return keys;
-    }
-
-    private static async Task CheckAsync(Workload workload, InstanceProcess instance)
-    {
-        foreach (string condition in workload.Conditions)
-        {
-            if (await instance.ScalarAsync(condition) is not 0L and var violations)
-            {
-                throw new InvalidOperationException($"after {workload.Name}, {violations} rows violate a condition: {condition}");
-            }
+            await Task.WhenAll(singles.Select(single => single.DisposeAsync().AsTask()));
         }
     }
 
@@ -89,11 +63,41 @@ internal sealed class ScaleOutRun(string root, int seconds)
         await Task.WhenAll(clients.Select(client => Task.Run(() => client.RepeatAsync(workload, stop.Token))));
     }
 
-    /// <param name="isRouted">Clients connect to the owner of their rows. Otherwise each owner's clients use all instances equally.</param>
-    private async Task MeasureAsync(Workload workload, InstanceProcess[] instances, int[][] keys, bool isRouted)
+    /// <summary>Returns the microseconds that a transaction costs its instance.</summary>
+    private async Task<double> MeasureSinglesAsync(Workload workload, LoadedCluster? cluster)
     {
-        Terminal[] clients = await Task.WhenAll(keys.SelectMany((own, owner) => own.Select((key, number) =>
-            Terminal.ConnectAsync(instances[isRouted ? owner : number % instances.Length], key, keys.SelectMany(all => all)))));
+        Costs costs = await MeasureAsync(workload, singles.SelectMany(single => single.Connect(isRouted: true)), cluster);
+        double each = costs.Microseconds[..singles.Count].Sum();
+        alone.TryAdd(workload, each);
+        string name = $"{workload.Name} on {singles.Count} unrelated";
+        Console.WriteLine(
+            $"   {name,-40} against one alone {Ratios.Of($"{name}, against one alone", each / alone[workload])} ({each:F0} µs), "
+                + $"{costs.Messages:F1} messages; {costs.Transactions:N0} transactions");
+        return each;
+    }
+
+    private async Task CompareAsync(Workload workload, LoadedCluster cluster, double peer)
+    {
+        foreach (bool isRouted in new[] { true, false })
+        {
+            Costs costs = await MeasureAsync(workload, cluster.Connect(isRouted), cluster);
+            double[] own = costs.Microseconds[singles.Count..];
+            string name = $"{workload.Name} on {own.Length}, clients {(isRouted ? "at owners" : "at random")}";
+            Console.WriteLine(
+                $"   {name,-40} busiest process {Ratios.Of($"{name}, busiest process", own.Max() / peer)} "
+                    + $"({string.Join(" + ", own.Select(one => $"{one:F0}"))} µs), {Ratios.Note($"{name}, messages", costs.Messages):F1} "
+                    + $"messages; {costs.Transactions:N0} transactions, {costs.Conflicts} conflicts");
+            Console.Write(costs.AtHome.Length == 0 ? "" : $"      at the home: {costs.AtHome}\n");
+        }
+
+        await cluster.CheckAsync(workload);
+    }
+
+    private async Task<Costs> MeasureAsync(Workload workload, IEnumerable<Task<Terminal>> connecting, LoadedCluster? cluster)
+    {
+        InstanceProcess[] instances = [.. singles.SelectMany(single => single.Instances), .. cluster?.Instances ?? []];
+        HomeTransactions atHome = cluster?.AtHome ?? new HomeTransactions();
+        Terminal[] clients = await Task.WhenAll(connecting);
         try
         {
             while (clients.Any(client => client.Begun < WarmTransactions))
@@ -101,13 +105,14 @@ internal sealed class ScaleOutRun(string root, int seconds)
                 await RepeatAsync(workload, clients, WarmSeconds);
             }
 
+            idle ??= await ClusterUsage.MeasureAsync(instances, () => Task.Delay(TimeSpan.FromSeconds(5)));
             Dictionary<string, double> before = await atHome.CountAsync();
-            ClusterUsage busy = await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds));
-            string reasons = HomeTransactions.Describe(before, await atHome.CountAsync(), clients.Sum(client => client.Transactions));
-            ClusterUsage idle = await ClusterUsage.MeasureAsync(instances, () => Task.Delay(TimeSpan.FromSeconds(2)));
-            string name = $"{workload.Name} on {instances.Length}, clients {(isRouted ? "at owners" : "at random")}";
-            Report(name, workload, clients, busy.Beyond(idle));
-            Console.Write(reasons.Length == 0 ? "" : $"      at the home: {reasons}\n");
+            ClusterUsage usage = (await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds))).Beyond(idle);
+            double count = clients.Sum(client => client.Transactions);
+            double messages = (usage.Segments - clients.Sum(client => client.RoundTrips)) / count;
+            return new Costs(
+                [.. usage.Processor.Select(used => 1e6 * used / count)], messages, count, clients.Sum(client => client.Conflicts),
+                HomeTransactions.Describe(before, await atHome.CountAsync(), count));
         }
         finally
         {
@@ -115,15 +120,7 @@ internal sealed class ScaleOutRun(string root, int seconds)
         }
     }
 
-    private void Report(string name, Workload workload, Terminal[] clients, ClusterUsage usage)
-    {
-        double count = clients.Sum(client => client.Transactions);
-        double[] microseconds = [.. usage.Processor.Select(used => 1e6 * used / count)];
-        baseline.TryAdd(workload, microseconds.Max());
-        string busiest = Ratios.Of($"{name}, busiest process", microseconds.Max() / baseline[workload]);
-        double messages = Ratios.Note($"{name}, messages", (usage.Segments - clients.Sum(client => client.RoundTrips)) / count);
-        Console.WriteLine(
-            $"   {name,-32} busiest process {busiest} ({string.Join(" + ", microseconds.Select(one => $"{one:F0}"))} µs), "
-                + $"{messages:F1} messages; {count:N0} transactions, {clients.Sum(client => client.Conflicts)} conflicts");
-    }
+    /// <param name="Microseconds">For each transaction, at each instance.</param>
+    /// <param name="AtHome">The shares of the transactions that have needed the home, by their reasons.</param>
+    private sealed record Costs(double[] Microseconds, double Messages, double Transactions, long Conflicts, string AtHome);
 }

@@ -10,6 +10,11 @@ internal static class TenantWorkloads
         CREATE TABLE ticket (tenant int, id serial, project int, title text, PRIMARY KEY (tenant, id),
             FOREIGN KEY (tenant, project) REFERENCES project) DISTRIBUTED BY (tenant);
         CREATE TABLE credit (tenant int, id int, amount int, PRIMARY KEY (tenant, id)) DISTRIBUTED BY (tenant);
+        CREATE PROCEDURE add_ticket(own int, parent int) LANGUAGE plpgsql AS $$
+        BEGIN
+            UPDATE project SET tickets = tickets + 1 WHERE tenant = own AND id = parent;
+            INSERT INTO ticket (tenant, project, title) VALUES (own, parent, 'title');
+        END $$;
         INSERT INTO tariff SELECT id, 'tariff ' || id, 1000 * id FROM generate_series(0, 4) id
         """;
 
@@ -30,6 +35,11 @@ internal static class TenantWorkloads
                 "UPDATE project SET tickets = tickets + 1 WHERE tenant = $1 AND id = $2",
             ],
             client.Key, client.Random.Next(Projects)),
+        Transaction.Conditions);
+
+    /// <summary>The same writes in a stored procedure, whose key shows only when it runs.</summary>
+    public static Workload Procedure { get; } = new(
+        "procedure", client => client.QueryAsync("CALL add_ticket($1, $2)", client.Key, client.Random.Next(Projects)),
         Transaction.Conditions);
 
     public static Workload Read { get; } = new("read", client =>
