@@ -172,6 +172,13 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public bool IsSpread(uint spaceId) => Volatile.Read(ref spread).Contains(spaceId);
 
     /// <inheritdoc/>
+    public bool HasBuckets(SpreadTable table)
+    {
+        using Transaction look = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return Maps.Find(look, table.SpaceId)?.CountOf(Home) != 0;
+    }
+
+    /// <inheritdoc/>
     public bool SpreadsTier(string tier) => environment.Tiers.PlacesIn(tier)?.Any(range => range.Owner != Home) ?? true;
 
     /// <inheritdoc/>

@@ -34,6 +34,12 @@ public interface IDirectPlaces
     /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
     DirectOwner? OwnerOf(string tier, int bucket);
 
+    /// <summary>
+    /// Who should coordinate a statement that reads all buckets of a tier: this instance if it has some, and otherwise another owner.
+    /// Null when the home has some, or when one is being moved or has no primary.
+    /// </summary>
+    DirectOwner? CoordinatorOf(string tier);
+
     /// <summary>The primary of a replicaset with placed tables. Null for the home, and when it has no primary or no such tables.</summary>
     DirectOwner? PrimaryOf(string replicaset);
 

@@ -43,6 +43,14 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 }
             }
 
+            foreach (DirectStatement statement in keys.Found)
+            {
+                if (statement.Unkeyed is [var access, ..] && places.CoordinatorOf(access.Table.Tier) is null)
+                {
+                    return new RoundRoute(request, HomeReason.NoKey);
+                }
+            }
+
             // A failed block has to be rolled back in a round of its own.
             if (request.Block is { IsFailed: true } && (keys.Found.Count > 0 || keys.HasCalls))
             {
@@ -135,7 +143,9 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 ? []
                 : keys.AccessesOf(statement);
             DirectOwner? found = its is { } only ? OwnerOf(statement.Tables[0], only) : OwnerOf(several);
-            refusal ??= found is not null ? null : its is null && several.Count == 0 ? HomeReason.NoKey : HomeReason.HomeBucket;
+            refusal ??= found is not null ? null
+                : its is null && (several.Count == 0 || several.Any(access => access.IsUnkeyed)) ? HomeReason.NoKey
+                : HomeReason.HomeBucket;
 
             // This instance coordinates if it has some of the rows.
             (lead, owner, bucket) = lead is null || (found, owner) is ({ IsHere: true }, { IsHere: false })
@@ -170,11 +180,14 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         };
     }
 
-    /// <summary>A round that names no spread tables goes where that costs least. Returns null for the home.</summary>
+    /// <summary>
+    /// A round that names no spread tables goes where that costs least. Returns null for the home. CALL and DO are likely to use such
+    /// tables, so any owner is better for them: it finds out where their rows are.
+    /// </summary>
     private DirectOwner? OwnerWithoutKey(KeyFinder keys, BlockState? block) =>
         keys.DatabasePlace is { } placed ? places.PrimaryOf(placed)
         : places.Nearest is { IsHere: true } here ? here
-        : LastOwnerOf(block) ?? places.Nearest;
+        : LastOwnerOf(block) ?? places.Nearest ?? (keys.HasCalls ? places.AnyOwner : null);
 
     /// <summary>This instance if it has one of the buckets, and otherwise the first one's owner. Null if the home has one.</summary>
     private DirectOwner? OwnerOf(IReadOnlyList<ShardAccess> accesses)
@@ -184,7 +197,9 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     }
 
     private DirectOwner? OwnerOf(SpreadTable table, int bucket) =>
-        table.Replicaset is { } placed ? places.PrimaryOf(placed) : places.OwnerOf(table.Tier, bucket);
+        table.Replicaset is { } placed ? places.PrimaryOf(placed)
+        : bucket == SpreadTable.AllBuckets ? places.CoordinatorOf(table.Tier)
+        : places.OwnerOf(table.Tier, bucket);
 
     private DirectOwner? LastOwnerOf(BlockState? block) => block?.Parts is [.., var last] ? places.Find(last.Owner) : null;
 }

@@ -56,6 +56,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public bool IsHere(SpreadTable table, int bucket) => IsHere(table.SpaceId, bucket);
 
+    public bool HomeHasBuckets(SpreadTable table) => MapOf(table.SpaceId, writes: false)?.Owners.Any(rows.Others.IsHome) != false;
+
     public string? OtherOwnerOf(ShardAccess access) =>
         MapOf(access.Table.SpaceId, writes: false)?.OwnersOf(access) is [var only] && only != rows.Replicaset ? only : null;
 

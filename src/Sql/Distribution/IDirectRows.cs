@@ -90,6 +90,9 @@ public interface IDirectTicket
     /// <summary>True when the statement may lock rows of a bucket here.</summary>
     bool IsHere(SpreadTable table, int bucket) => false;
 
+    /// <summary>False when the home is known to have no rows of a table.</summary>
+    bool HomeHasBuckets(SpreadTable table) => true;
+
     /// <summary>The other replicaset that has all these rows. Null when there is none, or that is not known.</summary>
     string? OtherOwnerOf(ShardAccess access) => null;
 

@@ -10,6 +10,9 @@ public interface IShards : ISpreadAccess
     /// <summary>True when any table is spread: then a REPEATABLE READ transaction, which has one moment for its whole life, begins here with its first statement, whatever that reads.</summary>
     bool HasSpread { get; }
 
+    /// <summary>True when the home has buckets of a table.</summary>
+    bool HasBuckets(SpreadTable table);
+
     /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
     bool SpreadsTier(string tier) => false;
 
@@ -59,7 +62,11 @@ public interface IShards : ISpreadAccess
 /// <param name="Table">The table.</param>
 /// <param name="Bucket">The only one that it reads, or <see cref="SpreadTable.AllBuckets"/>.</param>
 /// <param name="NeedsView">False when it only writes rows that it finds by key, or new ones: it takes the newest versions, and places are opened when a write first gets there.</param>
-public readonly record struct ShardAccess(SpreadTable Table, int Bucket, bool NeedsView);
+public readonly record struct ShardAccess(SpreadTable Table, int Bucket, bool NeedsView)
+{
+    /// <summary>True when it may use any bucket of a table that is not placed.</summary>
+    public bool IsUnkeyed => Bucket == SpreadTable.AllBuckets && Table.Replicaset is null;
+}
 
 /// <summary>What a statement has read at one replicaset.</summary>
 /// <param name="Rows">Tuples, or rows of fragments.</param>

@@ -5,13 +5,16 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The keys of a plan that can run at an owner (docs/internals/direct.md). It reads spread tables that are placed, or by known values of
-/// their distribution keys. It does not write global tables. Immutable.
+/// The keys by which a plan reads and writes spread tables (docs/internals/direct.md). It uses no table that only the home has, and writes
+/// no global one. Immutable.
 /// </summary>
 internal sealed class KeyedPlan
 {
     /// <summary>Each value of a sequence may cost a round trip, so a statement that needs more runs at the home.</summary>
     public const int MostDraws = 16;
+
+    /// <summary>Rows at one replicaset. A longer scan would use up much of the time of a round, so it runs at the home.</summary>
+    private const int MostScanned = 10_000;
 
     private KeyedPlan()
     {
@@ -21,6 +24,12 @@ internal sealed class KeyedPlan
 
     /// <inheritdoc cref="KeyedUses.Listed"/>
     public required TableScanNode[] Listed { get; init; }
+
+    /// <summary>Its accesses to any bucket, whatever its parameters are.</summary>
+    public required ShardAccess[] Unkeyed { get; init; }
+
+    /// <summary>True when it is likely to read rows at several replicasets.</summary>
+    public bool IsWide => Listed.Length + Unkeyed.Length > 0;
 
     /// <summary>The spread tables. All are in one tier, or placed at one replicaset.</summary>
     public required SpreadTable[] Tables { get; init; }
@@ -45,15 +54,18 @@ internal sealed class KeyedPlan
     /// <summary>True when <see cref="Uses"/> is not empty, and has the keys of all rows but those of triggers and foreign keys.</summary>
     public required bool KeepsKeys { get; init; }
 
-    /// <summary>Why its owner would probably leave it to the home, perhaps after drawing from a sequence. Null when it would not.</summary>
+    /// <summary>Why its owner would probably leave it to the home, perhaps after a scan or a draw. Null when it would not.</summary>
     public required HomeReason? LikelyRefusal { get; init; }
 
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => WrittenTables.Length > 0;
 
-    /// <summary>Returns null for any other plan, with the obstacle.</summary>
+    /// <summary>Returns null for any other plan.</summary>
+    /// <param name="obstacle">Why it needs the home. With a result: why it does so while the home has buckets.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
-    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)
+    /// <param name="rowsOf">Estimates the rows of a space.</param>
+    public static KeyedPlan? Of(
+        BoundStatement bound, PlanNode root, CatalogSnapshot catalog, Func<uint, long> rowsOf, out HomeObstacle? obstacle)
     {
         RelationAccess[] accesses = [.. bound.Accesses.Where(access => access.Relation is not ViewDef)];
         if ((obstacle = HomeObstacle.Among(accesses)) is not null)
@@ -63,14 +75,16 @@ internal sealed class KeyedPlan
 
         (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
         var found = new KeyedUses(drawn);
-        bool isKeyed = found.Add(root);
+        bool isKnown = found.Add(root);
         found.Uses.AddRange(tables.Where(table => table.Replicaset is not null).Select(table => new KeyedUse(table, [], IsNewRow: false)));
-        Relation? unkeyed = found.Unkeyed ?? Array.Find(accesses, access =>
+        Relation? unseen = Array.Find(accesses, access =>
             access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)
-            && !found.Listed.Exists(scan => scan.Table.Oid == access.Relation.Oid))?.Relation;
-        if (!isKeyed || unkeyed is not null)
+            && !found.Listed.Exists(scan => scan.Table.Oid == access.Relation.Oid)
+            && !found.Unkeyed.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
+        Relation? unkeyed = found.Scanned.FirstOrDefault() ?? found.Unkeyed.FirstOrDefault()?.Table ?? unseen;
+        obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
+        if (!isKnown || unseen is not null || found.Scanned.Exists(table => rowsOf(table.SpaceId) > MostScanned))
         {
-            obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
             return null;
         }
 
@@ -79,6 +93,7 @@ internal sealed class KeyedPlan
         {
             Uses = [.. found.Uses],
             Listed = [.. found.Listed],
+            Unkeyed = [.. found.Unkeyed.Select(use => new ShardAccess(use.Table.Spread!, SpreadTable.AllBuckets, use.NeedsView))],
             Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
             WrittenTables = [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread!).Distinct()],
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
@@ -86,9 +101,10 @@ internal sealed class KeyedPlan
             SequenceOid = SequenceOf(drawn),
             Draws = found.Draws > 0,
             LeadingDraw = found.Draws == 1 && drawn is null ? LeadingDrawOf(root) : 0,
-            KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0 }
+            KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            LikelyRefusal = root is not InsertNode insert ? null
+            LikelyRefusal = found.Scanned.Count > 0 ? HomeReason.NoKey
+                : root is not InsertNode insert ? null
                 : found.Draws > 0 && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
                 : !insert.Table.ForeignKeys.All(key => IsAtOwners(catalog.FindTableBySpace(key.ParentSpace))) ? HomeReason.HomeTable
                 : null,
@@ -105,7 +121,7 @@ internal sealed class KeyedPlan
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
     public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
-        int? bucket = Uses.Length == 0 || Listed.Length > 0 ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
+        int? bucket = Uses.Length == 0 || IsWide ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
         for (int i = 1; i < Uses.Length && bucket is not null; i++)
         {
             bucket = BucketOf(Uses[i], parameters, evaluation, drawn) == bucket ? bucket : null;
@@ -114,30 +130,23 @@ internal sealed class KeyedPlan
         return bucket;
     }
 
-    /// <summary>The buckets of a run, in the order of the plan. Null when it may read others too. New rows may go to others.</summary>
+    /// <summary>The buckets of a run, in the order of the plan. New rows may go to others.</summary>
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
-    public List<ShardAccess>? AccessesOf(Datum[] parameters, EvaluationContext evaluation, long? drawn)
+    public List<ShardAccess> AccessesOf(Datum[] parameters, EvaluationContext evaluation, long? drawn)
     {
-        List<ShardAccess>? listed = SpreadAccesses.Of(Listed, parameters);
-        if (listed?.Exists(access => access.Bucket == SpreadTable.AllBuckets) != false)
-        {
-            return null;
-        }
-
         var accesses = new List<ShardAccess>();
         foreach (KeyedUse use in Uses)
         {
-            if (BucketOf(use, parameters, evaluation, drawn) is { } bucket)
+            if ((BucketOf(use, parameters, evaluation, drawn) ?? (use.IsNewRow ? null : SpreadTable.AllBuckets)) is { } bucket)
             {
                 accesses.Add(new ShardAccess(use.Table.Spread!, bucket, use.NeedsView));
             }
-            else if (!use.IsNewRow)
-            {
-                return null;
-            }
         }
 
-        return [.. accesses, .. listed];
+        accesses.AddRange(SpreadAccesses.Of(Listed, parameters)
+            ?? Listed.Select(scan => new ShardAccess(scan.Table.Spread!, SpreadTable.AllBuckets, NeedsView: true)));
+        accesses.AddRange(Unkeyed);
+        return accesses;
     }
 
     /// <summary>Null when a value of the key is NULL or invalid, or may not be stored as it is given.</summary>

@@ -30,8 +30,11 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>The number of the plan's further calls of nextval.</summary>
     public int Draws { get; private set; }
 
-    /// <summary>The table that is read without its key.</summary>
-    public TableDef? Unkeyed { get; private set; }
+    /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
+    public List<KeyedUse> Unkeyed { get; } = [];
+
+    /// <summary>Those of their tables that are not just searched for equal values in an index.</summary>
+    public List<TableDef> Scanned { get; } = [];
 
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
@@ -60,7 +63,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         };
     }
 
-    /// <summary>Finds the uses of a node and all below it. Returns false when one has no key.</summary>
+    /// <summary>Finds the uses of a node and all below it. Returns false for a kind of node that it does not know.</summary>
     public bool Add(PlanNode node)
     {
         StackGuard.Check();
@@ -71,7 +74,13 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             Writes.Add(write);
         }
 
-        return NodeExpressions.Of(node)?.All(expression => Add(expression, row)) == true && AddTable(node) && node.Children.All(Add);
+        if (NodeExpressions.Of(node)?.All(expression => Add(expression, row)) != true)
+        {
+            return false;
+        }
+
+        AddTable(node);
+        return node.Children.All(Add);
     }
 
     /// <param name="row">Gives the row that the expression is computed over; null when that is not known.</param>
@@ -90,13 +99,13 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             && Add(inner.Plan);
     }
 
-    private bool AddTable(PlanNode node)
+    private void AddTable(PlanNode node)
     {
         // A view with an INSTEAD OF trigger has a table without rows.
         if (node is InsertNode { Table.Spread: not null } insert)
         {
             AddNewRows(insert);
-            return true;
+            return;
         }
 
         TableDef? table = node switch
@@ -108,17 +117,21 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         };
         if (table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), node))
         {
-            return Unkeyed is null;
+            return;
         }
 
         if (node is TableScanNode listed && SpreadAccesses.IsByKey(listed))
         {
             Listed.Add(listed);
-            return Unkeyed is null;
+            return;
         }
 
-        Unkeyed = table;
-        return false;
+        Unkeyed.Add(new KeyedUse(table, [], IsNewRow: false) { NeedsView = node is not WriteNode });
+        if (node is TableScanNode
+            and not (PointGetNode or IndexScanNode { Range: { Equal.Count: > 0 } or { In: not null } or { InArray: not null } }))
+        {
+            Scanned.Add(table);
+        }
     }
 
     private void AddNewRows(InsertNode insert)

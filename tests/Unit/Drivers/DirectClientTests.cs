@@ -167,6 +167,8 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         public DirectOwner OwnerOf(string tier, int bucket) => Find("a");
 
+        public DirectOwner CoordinatorOf(string tier) => Find("a");
+
         public DirectOwner? PrimaryOf(string replicaset) => null;
 
         public DirectOwner Find(string replicaset) => new(replicaset, replicaset);

@@ -40,6 +40,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
 
+    public DirectOwner? CoordinatorOf(string tier) => Now!.Coordinators.GetValueOrDefault(tier);
+
     public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
 
     public DirectOwner? Find(string replicaset) => Now!.All.GetValueOrDefault(replicaset);
@@ -131,6 +133,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
         public DirectOwner? Any { get; } =
             Buckets.Values.SelectMany(all => all).Concat(Placed.Values).OfType<DirectOwner>().Distinct().Shuffle().FirstOrDefault();
+
+        /// <summary>What <see cref="CoordinatorOf"/> gives. Other owners are chosen by chance too.</summary>
+        public Dictionary<string, DirectOwner> Coordinators { get; } = Buckets.Where(tier => !tier.Value.Contains(null)).ToDictionary(
+            tier => tier.Key, tier => tier.Value.Contains(Nearest) ? Nearest! : tier.Value.Distinct().Shuffle().First()!);
 
         public bool Include(string address) => Replicas.Includes(address) || All.Values.Any(known => known.Address == address);
     }

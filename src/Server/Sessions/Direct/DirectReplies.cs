@@ -24,7 +24,7 @@ internal static class DirectReplies
             };
     }
 
-    /// <summary>Appends the drawn values, and then the answer with its fields, or the reason with the other owner if there is one.</summary>
+    /// <summary>Appends the drawn values, and then the answer with its fields, or the reason with any other owner.</summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
         writer.WriteDrawn(reply.Drawn);

@@ -82,12 +82,13 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     public long? DrawnFor(KeyedPlan keyed) => given is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
 
     /// <summary>
-    /// A run that may read any bucket is left to the home. So is one in a stable function that shares its caller's view: other owners
-    /// would show it newer rows than this one.
+    /// A run that may read any bucket is left to a home that has some. So is one in a stable function that shares its caller's view: other
+    /// owners would show it newer rows than this one.
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
-        List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed)) ?? throw refusal.Refuse(HomeReason.NoKey);
+        List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
+        Require(!accesses.Exists(access => access.IsUnkeyed && Ticket.HomeHasBuckets(access.Table)), HomeReason.NoKey);
 
         // Another owner would draw new values, and leave a gap.
         if (mayTravel && Drawn.Count == 0 && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))

@@ -27,6 +27,9 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Tables"/>
     public SpreadTable[] Tables => Plan.Keyed!.Tables;
 
+    /// <inheritdoc cref="KeyedPlan.Unkeyed"/>
+    public ShardAccess[] Unkeyed => Plan.Keyed!.Unkeyed;
+
     /// <summary>Where its spread tables are placed, or its database if it has no such tables. Null when they are not.</summary>
     public string? Replicaset => Tables is [var first, ..] ? first.Replicaset : Plan.Catalog.Catalog.Database.Replicaset;
 

@@ -102,9 +102,9 @@ public sealed class KeyFinder
     public int? BucketOf(DirectStatement statement) =>
         statement.Plan.Keyed!.BucketOf(statement.Parameters!, core.Evaluation, statement.Drawn?.Value);
 
-    /// <summary>All buckets that the parameters name. Empty when the statement may read others too.</summary>
+    /// <summary>All buckets that the parameters name. Empty for new rows whose keys are not known.</summary>
     public IReadOnlyList<ShardAccess> AccessesOf(DirectStatement statement) =>
-        statement.Plan.Keyed!.AccessesOf(statement.Parameters!, core.Evaluation, statement.Drawn?.Value) ?? [];
+        statement.Plan.Keyed!.AccessesOf(statement.Parameters!, core.Evaluation, statement.Drawn?.Value);
 
     /// <summary>By the statement's option, or else the session's setting. One that may write or draw needs the leader.</summary>
     public Reader ReaderOf(DirectStatement statement)

@@ -247,11 +247,12 @@ internal sealed class SessionPlans(
         };
         PlanNode whole = planner.Plan(bound);
         HomeObstacle? obstacle = null;
-        KeyedPlan? keyed =
-            engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null;
+        KeyedPlan? keyed = engine.IsStandby || (!isOfKey && variables is null)
+            ? KeyedPlan.Of(bound, whole, catalog.Catalog, spread.RowsOf, out obstacle)
+            : null;
 
-        // Most plans of an owner read its own rows, for which fragments only cost time. A list of keys is likely to reach others.
-        bool hasFragments = transaction.IsDirect ? keyed?.Listed.Length > 0 : engine.Options.Shards is not null;
+        // Most plans of an owner read its own rows, for which fragments only cost time. Wide ones read those of others.
+        bool hasFragments = transaction.IsDirect ? keyed is { IsWide: true } : engine.Options.Shards is not null;
         PlanNode root = hasFragments ? spread.PushDownIn(catalog.Catalog).Rewrite(whole, bound) : whole;
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });

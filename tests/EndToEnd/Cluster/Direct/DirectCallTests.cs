@@ -12,15 +12,16 @@ public sealed class DirectCallTests(DirectCluster cluster)
     private long Key => cluster.Keys[0];
 
     [Theory]
+    [InlineData("CALL add_{t}({key}, NULL)", "i1")]
     [InlineData("CALL add_{t}({key}, NULL)")]
     [InlineData("CALL picodata_{t}({key})")]
     [InlineData("SELECT added_{t}({key})")]
     [InlineData("DO LANGUAGE plpgsql $$ DECLARE k bigint := {key}; BEGIN UPDATE {t} SET n = n + 1 WHERE id = k; END $$")]
     [InlineData("DO $$ BEGIN LET old = (SELECT n FROM {t} WHERE id = {key}); UPDATE {t} SET n = old + 1 WHERE id = {key}; END $$")]
-    public async Task A_call_travels_to_the_owner_of_its_first_key(string call)
+    public async Task A_call_travels_to_the_owner_of_its_first_key(string call, string instance = "i3")
     {
         string t = await RoutinesAsync();
-        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
         int runs = 0;
 
         await cluster.Processes.UntilAsync("it runs at i2", async () =>

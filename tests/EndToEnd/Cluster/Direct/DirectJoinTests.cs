@@ -83,15 +83,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
     {
         const int statements = 600;
         string t = await cluster.TableAsync();
-        await cluster.AtHomeAsync(
-            $"""
-            CREATE TABLE {t}_a (k bigint PRIMARY KEY, v bigint);
-            CREATE TABLE {t}_b (k int, v bigint, PRIMARY KEY (k, v)) DISTRIBUTED BY (k);
-            CREATE TABLE {t}_c (k bigint, v bigint, PRIMARY KEY (v, k)) DISTRIBUTED BY (k);
-            INSERT INTO {t}_a SELECT k, nullif(k * 7 % 13, 0) FROM generate_series(1, 24) k WHERE k % 7 <> 0;
-            INSERT INTO {t}_b SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE (k + v) % 5 = 0;
-            INSERT INTO {t}_c SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE k * v % 11 < 2
-            """);
+        await cluster.AtHomeAsync(TablesToJoin(t));
         await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
         await RunAsync(atHome, "SET direct_statements = off");
         await cluster.UntilDirectAsync(client, $"SELECT count(*) FROM {t}_a JOIN {t}_b USING (k) JOIN {t}_c USING (k) WHERE k = {cluster.Keys[0]}");
@@ -106,8 +98,18 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         Assert.InRange(await cluster.CountAsync() - before, statements / 20, statements - (statements / 4));
     }
 
+    internal static string TablesToJoin(string t) =>
+        $"""
+        CREATE TABLE {t}_a (k bigint PRIMARY KEY, v bigint);
+        CREATE TABLE {t}_b (k int, v bigint, PRIMARY KEY (k, v)) DISTRIBUTED BY (k);
+        CREATE TABLE {t}_c (k bigint, v bigint, PRIMARY KEY (v, k)) DISTRIBUTED BY (k);
+        INSERT INTO {t}_a SELECT k, nullif(k * 7 % 13, 0) FROM generate_series(1, 24) k WHERE k % 7 <> 0;
+        INSERT INTO {t}_b SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE (k + v) % 5 = 0;
+        INSERT INTO {t}_c SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE k * v % 11 < 2
+        """;
+
     /// <summary>Many name the key of each table, and many nearly do.</summary>
-    private static string Generate(Random chance, string t, long key)
+    internal static string Generate(Random chance, string t, long key)
     {
         string One(params string[] choices) => chance.GetItems(choices, 1)[0];
         string Table() => $"{t}_{One("a", "b", "c")}";
