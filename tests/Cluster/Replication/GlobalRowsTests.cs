@@ -54,8 +54,12 @@ public sealed class GlobalRowsTests
         TestTables.Done(branch.Insert(Sharded, TestTables.Tuple(1, 1)));
         branch.Prepare(part, precedesDefinitions: true);
         int images = following.Images;
-        await following.PauseAsync(
-            async () => await source.WaitDurableAsync(Tables.Create(source, Global, isGlobal: true), CancellationToken.None));
+        await following.PauseAsync(async () =>
+        {
+            // The home keeps its newest batch in memory until it notices the pause, so one commit might need no image.
+            await source.WaitDurableAsync(Tables.Create(source, Sharded + 1, isGlobal: false), CancellationToken.None);
+            await source.WaitDurableAsync(Tables.Create(source, Global, isGlobal: true), CancellationToken.None);
+        });
 
         Task current = following.WaitCurrentAsync();
         await Assert.ThrowsAsync<TimeoutException>(() => current.WaitAsync(TimeSpan.FromMilliseconds(300)));
