@@ -207,8 +207,8 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     [Theory]
     [InlineData("COMMIT", "SELECT 1")]
     [InlineData("PREPARE TRANSACTION 'lost'", "SELECT 1")]
-    [InlineData("SELECT 1", "ROLLBACK")]
-    [InlineData("ROLLBACK TO s", "ROLLBACK")]
+    [InlineData("SELECT count(*) FROM pg_class", "ROLLBACK")]
+    [InlineData("ROLLBACK TO s; COMMIT", "ROLLBACK")]
     public async Task A_block_whose_instance_stands_still_loses_its_locks_and_is_told_so(string told, string next)
     {
         // the instance may have handed it over before it stands still; then the home keeps it
