@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Server;
 using Picodata.Storage;
 using Xunit;
@@ -23,7 +24,7 @@ public sealed class HotCopyTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
-    public Task Copies_of_a_working_directory_start_long() => CopyWhileWriting(copies: 500, seed: 2);
+    public Task Copies_of_a_working_directory_start_long() => CopyWhileWriting(copies: Soak.Count(500), seed: 2);
 
     [Fact]
     public Task A_copy_begun_at_any_operation_starts() => CopyFromEveryOperation(seed: 5, stride: 5);
