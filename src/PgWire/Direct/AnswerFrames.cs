@@ -1,8 +1,14 @@
 namespace Picodata.PgWire;
 
-/// <summary>Looks into the messages that answer a direct round.</summary>
+/// <summary>The messages that answer a direct round.</summary>
 internal static class AnswerFrames
 {
+    /// <summary>The CommandComplete of DEALLOCATE.</summary>
+    public static byte[] Deallocated => [.. "C\0\0\0\u000FDEALLOCATE\0"u8];
+
+    /// <summary>So many CloseComplete messages.</summary>
+    public static byte[] Closed(int count) => [.. Enumerable.Repeat("3\0\0\0\u0004"u8.ToArray(), count).SelectMany(frame => frame)];
+
     /// <summary>The part before the CommandComplete of a COMMIT.</summary>
     public static ReadOnlySpan<byte> BeforeCommit(ReadOnlyMemory<byte> answer)
     {

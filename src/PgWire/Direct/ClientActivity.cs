@@ -52,6 +52,9 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
         IsFailed = block is { IsFailed: true },
     };
 
+    /// <summary>Forgets a round that has only prepared a named statement. A session does not show these either.</summary>
+    public void Restore(DirectActivity? before) => Shown = before;
+
     /// <summary>The session continues, and describes itself.</summary>
     public void Clear() => Shown = null;
 

@@ -11,9 +11,6 @@ internal sealed record ClientBlock(byte[] Profile, BlockState State, string Last
     /// <summary>A block counts as idle when it is as old as so many <see cref="IDirectPlaces.BlockTime"/>s, even if it is busy.</summary>
     private const int LongestLife = 15;
 
-    /// <summary>True when the session would resolve the names of a Parse differently before the hand-over than after it.</summary>
-    public bool HasOwnPath => State.Settings.Count > 0 && State.Settings.Any(setting => setting.Name == "search_path");
-
     /// <summary>The time until it counts as idle, unless another round comes.</summary>
     public TimeSpan TimeLeft(IDirectPlaces places)
     {

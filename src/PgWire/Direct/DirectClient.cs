@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -17,7 +16,6 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
     private readonly ClientActivity activity = direct.NewActivity();
-    private readonly NameCache names = new(TypeContext.Default);
     private readonly BlockBackoff backoff = new();
     private readonly DirectBackoff scriptBackoff = new();
     private readonly BlockWatcher watcher = new(direct);
@@ -30,8 +28,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
 
     public DirectDraws Draws { get; } = new();
 
-    /// <summary>Null while the session knows the unnamed statement.</summary>
-    public UnnamedStatement? Unnamed { get; private set; }
+    public UntoldChanges Untold { get; } = new();
 
     public bool InBlock => Block is not null;
 
@@ -43,28 +40,34 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     public bool IsDue => watcher.IsDue;
 
     /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
-    public bool HasUrgentNews => failed is not null || Block is { HasOwnPath: true } or { State.IsFailed: true };
+    public bool HasUrgentNews => failed is not null || Block?.State is { HasOwnPath: true } or { IsFailed: true };
 
     private ClientBlock? Block => watcher.Block;
 
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>The round at the beginning of the client's bytes. Null when the session has to get these.</summary>
-    /// <param name="find">Gives a prepared statement of the session that another one may run.</param>
-    public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, DirectText?> find)
+    /// <param name="find">Gives the session's prepared statements.</param>
+    public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
-        // An unnamed statement of a direct round is bound in a later one only if its client was told its types.
-        DirectRound? round = DirectRound.Read(buffer, names, name =>
-            name.Length > 0 || Unnamed is not { Text: var own } ? find(name) : own is { Shape: not 0 } ? own : null);
-        return round is null || (round.Parsed is not null && Block?.HasOwnPath == true)
-            || (round.OnlyDescribes && DirectSessions.InvalidatesStatements(session.Profile))
-            ? null
-            : round;
+        bool mayName = session.Settings is not null && Untold.HasRoom;
+        DirectRound? round = DirectRound.Read(buffer, name => Untold.Find(name, find), mayName);
+        bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
+        return fixesTypes && DirectSessions.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
 
     /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
     public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
     {
+        if (round.Steps.Count == 0)
+        {
+            Untold.Note(round, default);
+            return AnswerFrames.Closed(round.Closes);
+        }
+
+        session = Untold.ApplyTo(session);
+        bool onlyPrepares = round is { OnlyDescribes: true, Named: not null };
+        DirectActivity? before = onlyPrepares ? activity.Shown : null;
         (long began, string text) = (Time.GetTimestamp(), round.Steps[^1].Text.Sql);
         activity.Begin(session.Key, text);
         Activity? span = spans?.Begin(round, session.ProcessId);
@@ -80,7 +83,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         }
         else if (reply.Block is not null)
         {
-            await NoteBlockAsync(session.Profile, reply, text).ConfigureAwait(false);
+            await NoteBlockAsync(session.Profile, reply, onlyPrepares ? Block!.LastText : text).ConfigureAwait(false);
         }
 
         spans?.End(round, span, reply);
@@ -89,23 +92,17 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         failed = reply.Answer is null ? (round.OnlyDescribes && !InBlock ? null : reply.Reason, began) : null;
         if (failed is null)
         {
-            Draws.TakePending();
-            Unnamed = UnnamedStatement.After(round, reply) ?? Unnamed;
+            Untold.Note(round, reply);
+            Draws.TakePending(isDiscarded: reply.Change?.Discards.HasFlag(Discards.Sequences) == true);
             activity.End(Block?.State);
         }
 
+        if (onlyPrepares)
+        {
+            activity.Restore(before);
+        }
+
         return reply.Answer;
-    }
-
-    /// <summary>Call this before the session gets a message. It need not prepare a statement that the message replaces.</summary>
-    public void NoteNext(byte type, ReadOnlySpan<byte> body) =>
-        Unnamed = Unnamed is not null && UnnamedStatement.IsEndedBy(type, body) ? UnnamedStatement.None : Unnamed;
-
-    /// <summary>Returns <see cref="Unnamed"/>, which the caller tells the session.</summary>
-    public UnnamedStatement? TakeUnnamed()
-    {
-        (UnnamedStatement? taken, Unnamed) = (Unnamed, null);
-        return taken;
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -122,9 +119,13 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         // Blocks at the home would hold a busy row for longer.
         backoff.NoteHandOver(failed?.Reason == HomeReason.LockWait ? 0 : state?.Parts.Sum(part => part.Statements) ?? 0);
         string lastText = activity.Shown is { EndedAt: not null } last ? last.Query : "";
-        SessionNews? news = state is null && Unnamed is null && Draws.IsEmpty && attempt < ShortestAttempt && lastText.Length == 0
-            ? null
-            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state) { Unnamed = TakeUnnamed(), LastText = lastText };
+        bool hasMissed = state is not null || !Untold.IsEmpty || !Draws.IsEmpty || lastText.Length > 0;
+        SessionNews? news = !hasMissed && attempt < ShortestAttempt ? null : new([.. Draws.Taken], [.. Draws.Pending], attempt, state)
+        {
+            Statements = Untold.TakeStatements(),
+            LastText = lastText,
+            Change = Untold.TakeChange(),
+        };
         Draws.Clear();
         activity.Clear();
         watcher.NoteEnd();
@@ -150,14 +151,23 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         var request = new DirectRequest(session.Profile, round.Messages, Block?.State)
         {
             Prepared = round.Prepared,
+            Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             OnlyDescribes = round.OnlyDescribes,
+            Taken = !Draws.IsEmpty && round.Steps.Exists(step => DirectDraws.MayBeAskedIn(step.Text.Sql)) ? [.. Draws.Taken] : [],
         };
         if (!Draws.HasRoom || direct.Places.Sessions?.Rent(request.Profile, request.Block) is not { } finding)
         {
             return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
         }
 
-        RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff).ConfigureAwait(false);
+        byte[]? settings = InBlock || round.Named is not null ? null : session.Settings;
+        RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff, settings).ConfigureAwait(false);
+        if (round.IsQuery && Status != TransactionStatus.Failed && finding.Keys.Deallocates is { } name && round.TryClose(name))
+        {
+            finding.GiveBack();
+            return new DirectReply(AnswerFrames.Deallocated);
+        }
+
         RentedSession? rented = finding;
         DirectReply reply;
         if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
@@ -238,7 +248,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         }
 
         NoteEnd();
-        return error.Length == 0 ? reply : new DirectReply([.. AnswerFrames.BeforeCommit(reply.Answer), .. error]) { HasError = true };
+        return error.Length == 0 ? reply : reply with { Answer = [.. AnswerFrames.BeforeCommit(reply.Answer), .. error], HasError = true };
     }
 
     private void NoteEnd()

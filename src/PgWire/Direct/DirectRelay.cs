@@ -10,7 +10,7 @@ namespace Picodata.PgWire;
 ///
 /// 1. A statement is tried only while the session is at rest: its last note says that it has read all that was passed on.
 /// 2. The client is written to in turns, and a turn ends between two messages.
-/// 3. The home does not hear of a direct round. What that did to the unnamed statement is part of the next news.
+/// 3. The home does not hear of a direct round. What that did to the session is part of the next news.
 /// 4. A block is handed over before any byte is passed on, and when it is due.
 /// 5. Only the holder of <see cref="stepping"/> uses or ends a block, or sends anything.
 /// </summary>
@@ -135,7 +135,7 @@ internal sealed partial class DirectRelay(
     /// <summary>A session's unnamed statement is out of date once a direct round has replaced it.</summary>
     private void ForgetReplaced(HomeLine line)
     {
-        if (client.Unnamed is not null)
+        if (client.Untold.HasUnnamed)
         {
             line.Messages.Statements.Remove("");
         }
@@ -187,7 +187,7 @@ internal sealed partial class DirectRelay(
 
             if (taken > 0 && given.FirstSpan is [var type, _, _, _, _, .. var body])
             {
-                client.NoteNext(type, body);
+                client.Untold.NoteNext(type, body);
             }
 
             foreach (ReadOnlyMemory<byte> piece in buffer)

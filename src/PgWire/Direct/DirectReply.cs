@@ -23,8 +23,14 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <inheritdoc cref="RoundOutcome.End"/>
     public BlockEnd End { get; init; }
 
-    /// <summary>The <see cref="DirectText.Shape"/> that a description has told the client; 0 for other answers.</summary>
+    /// <inheritdoc cref="RoundOutcome.Change"/>
+    public SessionChange? Change { get; init; }
+
+    /// <summary>The <see cref="DirectText.Shape"/> of the statement of <see cref="DirectRequest.Describes"/>; else 0.</summary>
     public ulong Shape { get; init; }
+
+    /// <summary>That statement's ParameterDescription, and its RowDescription or NoData; else empty.</summary>
+    public byte[] Description { get => field ?? []; init; }
 
     /// <summary>True when the answer has an ErrorResponse.</summary>
     public bool HasError { get; init; }

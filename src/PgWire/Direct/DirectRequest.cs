@@ -12,6 +12,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="DirectRound.Prepared"/>
     public IReadOnlyList<(string Name, DirectText Text)> Prepared { get; init; } = [];
 
+    /// <summary>The name of the statement that it prepares for later rounds; null for none. The reply gives its types.</summary>
+    public string? Describes { get; init; }
+
     /// <inheritdoc cref="DirectRound.OnlyDescribes"/>
     public bool OnlyDescribes { get; init; }
 
@@ -32,6 +35,12 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
 
     /// <inheritdoc cref="RoundTerms.MayTravel"/>
     public bool MayTravel { get; init; }
+
+    /// <inheritdoc cref="RoundTerms.Settings"/>
+    public byte[]? Settings { get; init; }
+
+    /// <inheritdoc cref="RoundTerms.Taken"/>
+    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];
 
     /// <summary>What is to be done to the block's part in place of messages. A success has an empty answer.</summary>
     public PartAction Action { get; init; }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -22,32 +23,49 @@ internal sealed class DirectRound
 
     private const int HeadBytes = 5;
 
+    private readonly Func<string, StatementText?> find;
+    private readonly bool mayName;
     private List<(string Name, DirectText Text)>? prepared;
+    private List<string>? closed;
+
+    private DirectRound(Func<string, StatementText?> find, bool mayName) => (this.find, this.mayName) = (find, mayName);
+
+    /// <summary>The encoding of a direct round is always UTF-8.</summary>
+    public static NameCache Names { get; } = new(TypeContext.Default);
 
     public ReadOnlyMemory<byte> Messages { get; private set; }
 
-    /// <summary>Never empty.</summary>
+    /// <summary>Empty when it only closes statements.</summary>
     public List<RoundStep> Steps { get; } = new(1);
 
     /// <summary>The statements that it names, and that were prepared before it.</summary>
     public IReadOnlyList<(string Name, DirectText Text)> Prepared => (IReadOnlyList<(string, DirectText)>?)prepared ?? [];
 
-    /// <summary>Its last Parse, which is one of the unnamed statement; null when it has none.</summary>
+    /// <summary>Its last Parse of the unnamed statement; null when it has none.</summary>
     public DirectText? Parsed { get; private set; }
 
-    public bool IsQuery => Steps[0].Text.ParameterOids is null;
+    /// <summary>The one named statement that it prepares; null when it has none.</summary>
+    public (string Name, DirectText Text)? Named { get; private set; }
 
-    /// <summary>True when it asks for the unnamed statement's types, and runs nothing. Some drivers bind it in a second round.</summary>
+    /// <summary>The existing statements that it closes before it does anything else.</summary>
+    public IReadOnlyList<string> Closed => (IReadOnlyList<string>?)closed ?? [];
+
+    /// <summary>The number of its Close messages.</summary>
+    public int Closes { get; private set; }
+
+    public bool IsQuery => Steps is [{ Text.ParameterOids: null }];
+
+    /// <summary>True when it prepares one statement for later rounds, and runs nothing. An unnamed one must be described too.</summary>
     public bool OnlyDescribes { get; private set; }
 
     /// <summary>
-    /// The round at the beginning of these bytes. Null when not all of it is there yet, and when only the client's session can run it,
-    /// because it changes a named statement, or uses one that is not known here.
+    /// The round at the beginning of these bytes. Null when not all of it is there yet, and when only the client's session can run it.
     /// </summary>
-    /// <param name="find">Gives a prepared statement that another session may run.</param>
-    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, NameCache names, Func<string, DirectText?> find)
+    /// <param name="find">Gives the client's prepared statements.</param>
+    /// <param name="mayName">It gives all of them, so the round may prepare and close named ones.</param>
+    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, Func<string, StatementText?> find, bool mayName)
     {
-        if (buffer.IsEmpty || !MayBegin(buffer.FirstSpan[0]))
+        if (buffer.IsEmpty || !(MayBegin(buffer.FirstSpan[0]) || buffer.FirstSpan[0] == (byte)'C'))
         {
             return null;
         }
@@ -55,8 +73,8 @@ internal sealed class DirectRound
         ReadOnlySequence<byte> start = buffer.Slice(0, Math.Min(buffer.Length, Longest));
         try
         {
-            var round = new DirectRound();
-            return round.TryRead(start.IsSingleSegment ? start.First : start.ToArray(), names, find) ? round : null;
+            var round = new DirectRound(find, mayName);
+            return round.TryRead(start.IsSingleSegment ? start.First : start.ToArray()) ? round : null;
         }
         catch (DbException)
         {
@@ -64,7 +82,7 @@ internal sealed class DirectRound
         }
     }
 
-    /// <summary>True for the types of messages with which a direct round can begin.</summary>
+    /// <summary>True for the types of messages with which the statements of a direct round can begin.</summary>
     public static bool MayBegin(byte type) => type is (byte)'Q' or (byte)'P' or (byte)'B';
 
     /// <summary>Takes the first message; null unless it is whole.</summary>
@@ -81,35 +99,54 @@ internal sealed class DirectRound
         return (type, body);
     }
 
-    private bool TryRead(ReadOnlyMemory<byte> all, NameCache names, Func<string, DirectText?> find)
+    /// <summary>Counts a statement as closed by this round. Returns false when the client has none of this name.</summary>
+    public bool TryClose(string name)
     {
-        bool describes = false;
-        for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body);)
+        bool closes = mayName && Exists(name);
+        if (closes)
+        {
+            (closed ??= []).Add(name);
+        }
+
+        return closes;
+    }
+
+    private bool Exists(string name) => closed?.Contains(name) != true && find(name) is not null;
+
+    private bool TryRead(ReadOnlyMemory<byte> all)
+    {
+        (bool describes, int messages) = (false, 0);
+        for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body); messages++)
         {
             var message = new MessageParser(body.Span);
             Messages = all[..^rest.Length];
             switch ((char)type)
             {
-                case 'Q' when Steps.Count == 0:
+                case 'Q' when messages == 0:
                     Steps.Add(new RoundStep("", new DirectText(message.CString(), null)));
                     return true;
-                case 'P' when message.Byte() == 0:
-                    Steps.Add(new RoundStep("", Parsed = new DirectText(message.CString(), message.ParameterOids()), IsParsed: true));
+                case 'C' when mayName && messages == Closes++ && message.Byte() == (byte)'S' && message.CString() is [_, ..] name:
+                    message.End();
+                    TryClose(name);
+                    continue;
+                case 'P' when TryParse(Names.Get(message.CStringBytes()), new DirectText(message.CString(), message.ParameterOids())):
                     continue;
                 case 'B':
                     message.CStringBytes();
-                    if (!TryBind(names.Get(message.CStringBytes()), body[^message.Rest().Length..], find))
+                    if (!TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]))
                     {
                         return false;
                     }
 
                     continue;
-                case 'D' when message.Byte() != (byte)'S' || (describes = TextOf(names.Get(message.CStringBytes()), find) is not null):
+                case 'D' when message.Byte() != (byte)'S' || (describes = TextOf(Names.Get(message.CStringBytes())) is not null):
                 case 'E':
                     continue;
+                case 'S' when Steps.Count == 0:
+                    return messages == Closes && body.IsEmpty;
                 case 'S':
-                    OnlyDescribes = describes && prepared is null && Steps is [{ Binding.IsEmpty: true }];
-                    return OnlyDescribes || (Steps.Count > 0 && Steps.TrueForAll(step => !step.Binding.IsEmpty));
+                    OnlyDescribes = (describes || Named is not null) && prepared is null && Steps is [{ Binding.IsEmpty: true }];
+                    return OnlyDescribes || Steps.TrueForAll(step => !step.Binding.IsEmpty);
                 default:
                     return false;
             }
@@ -118,14 +155,33 @@ internal sealed class DirectRound
         return false;
     }
 
-    private bool TryBind(string name, ReadOnlyMemory<byte> binding, Func<string, DirectText?> find)
+    private bool TryParse(string name, DirectText text)
     {
-        if (binding.IsEmpty || TextOf(name, find) is not { } text)
+        if (name.Length == 0)
+        {
+            Parsed = text;
+        }
+        else if (mayName && Named is null && !Exists(name))
+        {
+            Named = (name, text);
+        }
+        else
         {
             return false;
         }
 
-        if (name.Length == 0 && Steps is [.., { Binding.IsEmpty: true } parsed])
+        Steps.Add(new RoundStep(name, text, IsParsed: true));
+        return true;
+    }
+
+    private bool TryBind(string name, ReadOnlyMemory<byte> binding)
+    {
+        if (binding.IsEmpty || TextOf(name) is not { } text)
+        {
+            return false;
+        }
+
+        if (Steps is [.., { Binding.IsEmpty: true } parsed] && parsed.Name == name)
         {
             Steps[^1] = parsed with { Binding = binding };
         }
@@ -137,12 +193,12 @@ internal sealed class DirectRound
         return true;
     }
 
-    /// <summary>The statement that a name means at this point of the round.</summary>
-    private DirectText? TextOf(string name, Func<string, DirectText?> find)
+    /// <summary>The statement that a name means at this point of the round; null unless another session may run it.</summary>
+    private DirectText? TextOf(string name)
     {
-        if (name.Length == 0 && Parsed is not null)
+        if ((name.Length == 0 ? Parsed : name == Named?.Name ? Named.Value.Text : null) is { } parsed)
         {
-            return Parsed;
+            return parsed;
         }
 
         for (int i = 0; i < prepared?.Count; i++)
@@ -153,7 +209,7 @@ internal sealed class DirectRound
             }
         }
 
-        DirectText? text = find(name);
+        DirectText? text = closed?.Contains(name) == true ? null : find(name)?.Direct;
         if (text is not null)
         {
             (prepared ??= new(1)).Add((name, text));

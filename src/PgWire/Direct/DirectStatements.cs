@@ -46,7 +46,8 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
 
         rented?.GiveBack();
-        return ReplyAsync(request, request.OnlyDescribes ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
+        bool needsNoRows = request.OnlyDescribes || request.Settings is not null;
+        return ReplyAsync(request, needsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
     }
 
     /// <summary>Sends a request with an action to the primary of a replicaset.</summary>
@@ -89,7 +90,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
     }
 
-    /// <summary>A description may not need that replicaset at all, so a silent one is soon given up.</summary>
+    /// <summary>The home can answer such a request as well, so a silent replicaset is soon given up.</summary>
     private async ValueTask<DirectReply> AskBrieflyAsync(DirectOwner holder, DirectRequest request)
     {
         // The request may be sent after the client's bytes are gone.

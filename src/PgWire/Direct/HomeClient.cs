@@ -35,7 +35,7 @@ internal sealed class HomeClient : IDisposable
     public async ValueTask<(int Length, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread) =>
         !client.IsDue && session.DirectProfile is { } profile
         && new RestingSession(profile, HasBlocks: session.NotificationsArrive is null, session.DirectKey, session.ProcessId) is var resting
-        && client.Read(unread, resting, Find) is { OnlyDescribes: false } round
+        && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
         && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
             ? (round.Messages.Length, answer)
             : null;
@@ -46,10 +46,14 @@ internal sealed class HomeClient : IDisposable
     /// </summary>
     public async ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body)
     {
-        client.NoteNext(type, body.Span);
+        client.Untold.NoteNext(type, body.Span);
         if (type is (byte)'P' or (byte)'D' or (byte)'S' && !client.HasUrgentNews)
         {
-            await (client.TakeUnnamed()?.TellAsync(session) ?? default).ConfigureAwait(false);
+            foreach ((string name, UntoldStatement statement) in client.Untold.TakeStatements())
+            {
+                await statement.TellAsync(session, name).ConfigureAwait(false);
+            }
+
             return true;
         }
 
@@ -86,6 +90,4 @@ internal sealed class HomeClient : IDisposable
     }
 
     public void Dispose() => client.Dispose();
-
-    private DirectText? Find(string name) => session.TextOf(name)?.Direct;
 }

@@ -66,8 +66,8 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
         return null;
     }
 
-    /// <summary>A prepared statement of the session that another one may run; null when there is none.</summary>
-    public DirectText? Find(string name) => Messages.Statements.GetValueOrDefault(name)?.Direct;
+    /// <summary>A prepared statement of the session; null when its notes have told of none.</summary>
+    public StatementText? Find(string name) => Messages.Statements.GetValueOrDefault(name);
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {

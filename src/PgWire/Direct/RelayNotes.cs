@@ -7,9 +7,9 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings and savepoints, 1 for a failed block, the unnamed statement in the form of <see cref="SessionNotes"/>, its description, and
-/// the last text. Version 0 comes from 0.2.0, and has none of these.
-/// The other fields of <see cref="BlockState"/> follow when a block is handed over.
+/// settings and savepoints, 1 for a failed block, prepared statements in the form of <see cref="SessionNotes"/>, their descriptions,
+/// the last text, and the settings (empty for none) and discards of a <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has
+/// none of these. The other fields of <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
@@ -49,14 +49,10 @@ internal static class RelayNotes
             WriteList(writer, savepoint.Parts, part => Write(writer, part));
         });
         writer.Byte((byte)(block is { IsFailed: true } ? 1 : 0));
-        if (news.Unnamed is { Text: var text })
-        {
-            SessionNotes.WriteStatement(writer, "", text is null ? null : new StatementText(text, IsDirect: true));
-        }
-
-        SessionNotes.EndStatements(writer);
-        SessionNotes.WriteBytes(writer, news.Unnamed?.Description ?? []);
+        WriteStatements(writer, news.Statements);
         writer.CString(news.LastText);
+        SessionNotes.WriteBytes(writer, news.Change?.Settings ?? []);
+        writer.Byte((byte)(news.Change?.Discards ?? Discards.None));
         if (block is not null)
         {
             Write(writer, block);
@@ -86,13 +82,45 @@ internal static class RelayNotes
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart)));
-        (bool isFailed, bool hasUnnamed, DirectText? text) = (message.Byte() != 0, false, null);
-        SessionNotes.ReadStatements(ref message, (_, statement) => (hasUnnamed, text) = (true, statement?.Text));
-        (UnnamedStatement unnamed, string lastText) = (new(text, SessionNotes.ReadBytes(ref message)), message.CString());
+        bool isFailed = message.Byte() != 0;
+        List<(string, UntoldStatement)> statements = ReadStatements(ref message);
+        string lastText = message.CString();
+        var change = new SessionChange(SessionNotes.ReadBytes(ref message), [], (Discards)message.Byte());
         BlockState? block = message.IsAtEnd ? null
             : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints, IsFailed = isFailed };
-        var news = new SessionNews(taken, pending, attempt, block) { Unnamed = hasUnnamed ? unnamed : null, LastText = lastText };
+        var news = new SessionNews(taken, pending, attempt, block)
+        {
+            Statements = statements,
+            LastText = lastText,
+            Change = change.Settings.Length > 0 ? change : null,
+        };
         return news.TellAsync(session);
+    }
+
+    private static void WriteStatements(FrameWriter writer, IReadOnlyList<(string Name, UntoldStatement Statement)> statements)
+    {
+        foreach ((string name, (DirectText? text, _)) in statements)
+        {
+            SessionNotes.WriteStatement(writer, name, text is null ? null : new StatementText(text, IsDirect: true));
+        }
+
+        SessionNotes.EndStatements(writer);
+        foreach ((_, UntoldStatement statement) in statements)
+        {
+            SessionNotes.WriteBytes(writer, statement.Description);
+        }
+    }
+
+    private static List<(string, UntoldStatement)> ReadStatements(ref MessageParser message)
+    {
+        List<(string Name, UntoldStatement Statement)> statements = [];
+        SessionNotes.ReadStatements(ref message, (name, statement) => statements.Add((name, new UntoldStatement(statement?.Text, []))));
+        for (int i = 0; i < statements.Count; i++)
+        {
+            statements[i] = (statements[i].Name, statements[i].Statement with { Description = SessionNotes.ReadBytes(ref message) });
+        }
+
+        return statements;
     }
 
     private static void WriteList<T>(FrameWriter writer, IReadOnlyList<T> items, Action<T> write)

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -10,10 +9,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
     /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
     private const int BriefStatements = 8;
 
-    /// <summary>The encoding of a rented session is always UTF-8.</summary>
-    private static readonly NameCache Names = new(TypeContext.Default);
-
-    private ulong shape;
+    private (ulong Shape, byte[] Messages) described = (0, []);
     private bool hasError;
 
     /// <param name="rows">Null when the round needs none.</param>
@@ -30,7 +26,12 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
         }
 
         using var writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
-        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost) { MayTravel = request.MayTravel };
+        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
+        {
+            MayTravel = request.MayTravel,
+            Settings = request.Settings,
+            Taken = request.Taken,
+        };
         RoundOutcome outcome = await session.RunAsync(terms, () => RunMessagesAsync(writer)).ConfigureAwait(false);
         return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
         {
@@ -40,14 +41,16 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
             Drawn = outcome.Drawn,
             Block = outcome.Block,
             End = outcome.End,
-            Shape = shape,
+            Change = outcome.Change,
+            Shape = described.Shape,
+            Description = described.Messages,
         };
     }
 
     private async ValueTask RunMessagesAsync(FrameWriter writer)
     {
         var output = new HeldOutput(writer, session);
-        var messages = new SessionMessages(session.Sql, writer, output, Names);
+        var messages = new SessionMessages(session.Sql, writer, output, DirectRound.Names);
         int statements = 0;
         for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
         {
@@ -63,7 +66,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
                 hasWaited = !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }
-            catch (DbException error) when (type != (byte)'P' && session.MayAnswerWith(error))
+            catch (DbException error) when (type != (byte)'P' && request.Describes is null && session.MayAnswerWith(error))
             {
                 messages.Report(error);
                 hasError = true;
@@ -78,6 +81,17 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
             }
         }
 
-        shape = request.OnlyDescribes ? DirectText.ShapeOf(session.Sql.GetStatement(""), definitions: 0) : 0;
+        described = request.Describes is { } name ? Describe(name) : described;
+    }
+
+    /// <summary>Refuses the round if its text might mean something else when another session prepares it.</summary>
+    private (ulong Shape, byte[] Messages) Describe(string name)
+    {
+        DirectText text = session.Sql.TextOf(name)?.Direct ?? throw session.Refuse(HomeReason.Command);
+        IPreparedStatement statement = session.Sql.GetStatement(name);
+        using var writer = new FrameWriter { Types = session.Sql.Types };
+        writer.ParameterDescription(statement.ParameterTypes);
+        writer.RowDescription(statement.Columns, []);
+        return (text.Shape, writer.Written.ToArray());
     }
 }

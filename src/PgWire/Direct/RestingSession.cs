@@ -5,4 +5,8 @@ namespace Picodata.PgWire;
 /// <param name="HasBlocks">False when its blocks must begin at the home.</param>
 /// <param name="Key">The session's <see cref="Sql.ISqlSession.DirectKey"/>.</param>
 /// <param name="ProcessId">The one that the client was told.</param>
-internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key, int ProcessId);
+internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key, int ProcessId)
+{
+    /// <summary>Its <see cref="Sql.SessionState.Settings"/>. Null unless rounds may change the session without it.</summary>
+    public byte[]? Settings { get; init; }
+}

@@ -28,15 +28,16 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     /// <summary>Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
     /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, CALL and DO.</param>
+    /// <param name="settings">The session's, if the round may change it. Only a round without tables takes them along.</param>
     public async ValueTask<RoundRoute> FindAsync(
-        RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts)
+        RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts, byte[]? settings)
     {
         try
         {
             KeyFinder keys = session.Keys;
             foreach (RoundStep step in round.Steps)
             {
-                string? name = step.Name.Length > 0 ? step.Name : null;
+                string? name = step.Name.Length > 0 && step.Name != round.Named?.Name ? step.Name : null;
                 if ((await keys.AddAsync(step.Text, name).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
                 {
                     return new RoundRoute(request, refusal);
@@ -65,6 +66,12 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             DirectBackoff BackoffOf(DirectStatement lead) =>
                 IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
 
+            if (settings is not null && UsesOnlySession(keys) && places.Nearest is { } holder)
+            {
+                DirectBackoff? ofPlan = keys.Found is [var lead, ..] ? BackoffOf(lead) : null;
+                return new RoundRoute(request with { Settings = settings }) { Owner = holder, Backoff = ofPlan };
+            }
+
             // The bucket may depend on a sequence.
             if (keys.Found is [{ DrawsKey: true } insert] && places.OwnRows is { } rows && BackoffOf(insert).TryRoute()
                 && (insert.Drawn = await keys.DrawAsync(insert, rows).ConfigureAwait(false)) is { } value)
@@ -84,6 +91,10 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     }
 
     private static bool IsAlone(KeyFinder keys) => keys is { Found.Count: 1, HasCommands: false };
+
+    /// <summary>Such a round still runs at the holder of a lease, because rights and functions must be current.</summary>
+    private static bool UsesOnlySession(KeyFinder keys) =>
+        !keys.HasHomeCommands && keys.Found.TrueForAll(statement => !statement.MayUseRows);
 
     /// <summary>Gives the statement that was found last its parameters.</summary>
     private static HomeReason? Bind(RentedSession session, ReadOnlySpan<byte> binding)
@@ -114,7 +125,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         }
 
         DirectOwner? holder = places.Nearest is { IsHere: true } here ? here
-            : statement.Replicaset is { } placed ? places.PrimaryOf(placed)
+            : (statement.Tables is [var table, ..] ? table.Replicaset : keys.DatabasePlace) is { } placed ? places.PrimaryOf(placed)
             : LastOwnerOf(request.Block) ?? places.Nearest ?? places.AnyOwner;
         return new RoundRoute(request, holder is null ? HomeReason.Unavailable : null) { Owner = holder };
     }
@@ -126,7 +137,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = keys.HasCalls, mayTravel = false;
         if (keys is { Found: [], HasCalls: false })
         {
-            return new RoundRoute(request, inBlock ? null : HomeReason.Command);
+            DirectOwner? holder = keys.SetsRole ? OwnerWithoutKey(keys, request.Block) : null;
+            return new RoundRoute(request, inBlock ? null : HomeReason.Command) { Owner = holder };
         }
 
         (DirectOwner? owner, int? bucket, HomeReason? refusal) = (null, null, null);
@@ -161,7 +173,9 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         }
 
         // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
-        bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && DirectSessions.MayPreferReplica(request.Profile, lastText);
+        // A new prepared statement needs current definitions.
+        bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && request.Describes is null
+            && DirectSessions.MayPreferReplica(request.Profile, lastText);
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
         request = request with
         {

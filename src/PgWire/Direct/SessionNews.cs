@@ -10,17 +10,37 @@ namespace Picodata.PgWire;
 internal sealed record SessionNews(
     IReadOnlyList<(uint SequenceOid, long Value)> Taken, IReadOnlyList<DrawnValue> Pending, TimeSpan Attempt, BlockState? Block)
 {
-    /// <summary>Null when no direct round has replaced or ended the unnamed statement.</summary>
-    public UnnamedStatement? Unnamed { get; init; }
+    /// <summary>The statements that direct rounds have prepared or closed.</summary>
+    public IReadOnlyList<(string Name, UntoldStatement Statement)> Statements { get; init; } = [];
 
     /// <summary>The last direct statement, for pg_stat_activity. Empty when the session is about to run a newer one.</summary>
     public string LastText { get; init; } = "";
 
+    /// <summary>Null when no round has changed the session. The session makes its own profile, so that may be empty.</summary>
+    public SessionChange? Change { get; init; }
+
     public async ValueTask TellAsync(ISqlSession session)
     {
-        await (Unnamed?.TellAsync(session) ?? default).ConfigureAwait(false);
+        if (Change is not null)
+        {
+            session.NoteChange(Change.Settings, Change.Discards);
+        }
+
+        foreach ((string name, UntoldStatement statement) in Statements)
+        {
+            await statement.TellAsync(session, name).ConfigureAwait(false);
+        }
+
         session.NoteAttempt(Attempt, LastText);
         await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
+
+        // An unnamed statement without a description may have got its types under the wrong path. A failed block could not prepare it.
+        if (Block is { HasOwnPath: true } && session.Status == TransactionStatus.InTransaction
+            && Statements.FirstOrDefault(told => told.Name.Length == 0).Statement is { Text: not null } unnamed)
+        {
+            await unnamed.TellAsync(session, "").ConfigureAwait(false);
+        }
+
         session.NoteDraws(Taken, Pending);
     }
 }

@@ -14,6 +14,7 @@ internal sealed record SessionRest(
     long Read, long Key, bool HasBlocks, bool MayResume, byte[]? Profile, byte[] CancelKey, SessionState State)
 {
     /// <summary>Null when the session has no direct statements.</summary>
-    public RestingSession? Session =>
-        Profile is null ? null : new RestingSession(Profile, HasBlocks, Key, BinaryPrimitives.ReadInt32BigEndian(CancelKey));
+    public RestingSession? Session => Profile is null
+        ? null
+        : new(Profile, HasBlocks, Key, BinaryPrimitives.ReadInt32BigEndian(CancelKey)) { Settings = MayResume ? State.Settings : null };
 }

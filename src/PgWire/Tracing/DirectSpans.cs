@@ -40,7 +40,7 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
         {
             if (step.IsParsed)
             {
-                choice.Parsed("", step.Text.Sql);
+                choice.Parsed(step.Name, step.Text.Sql);
             }
 
             if (!step.Binding.IsEmpty)

@@ -118,10 +118,12 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public ValueTask TakeOverAsync(BlockState block) => session.TakeOverAsync(block);
 
-    public void ReplaceUnnamed(DirectText text, ToldTypes? told) => session.ReplaceUnnamed(text, told);
+    public void ReplaceStatement(string name, DirectText text, ToldTypes? told) => session.ReplaceStatement(name, text, told);
 
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
         session.NoteDraws(taken, pending);
+
+    public void NoteChange(byte[] newSettings, Discards discards) => session.NoteChange(newSettings, discards);
 
     public void NoteAttempt(TimeSpan length, string lastText) => session.NoteAttempt(length, lastText);
 

@@ -176,10 +176,14 @@ public interface ISqlSession : IAsyncDisposable
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
     /// <summary>
-    /// Prepares the unnamed statement that the client has parsed at another instance. If that fails, its next use raises the error.
+    /// Prepares a statement that the client has parsed at another instance. If that fails, each use tries again, and raises the error.
     /// </summary>
-    /// <param name="told">Null unless the client has got a description. The statement keeps those types.</param>
-    void ReplaceUnnamed(DirectText text, ToldTypes? told) => CloseStatement("");
+    /// <param name="told">The types that the statement keeps; null when they are not fixed.</param>
+    void ReplaceStatement(string name, DirectText text, ToldTypes? told) => CloseStatement(name);
+
+    /// <summary>Tells the session of a <see cref="SessionChange"/>. Only where <see cref="StateWith"/> has given a state.</summary>
+    void NoteChange(byte[] newSettings, Discards discards) =>
+        throw new DbException(SqlStates.ProtocolViolation, "no other instance can change this session");
 
     /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
     /// <param name="pending">The values for its next statement.</param>

@@ -31,7 +31,7 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required LockCommand Locks { get => AtHome(field); init; }
 
-    public required DiscardCommand Discard { get => AtHome(field); init; }
+    public required DiscardCommands Discard { get; init; }
 
     public required ChannelCommands Channels { get => AtHome(field); init; }
 

@@ -34,7 +34,8 @@ internal sealed class SessionCore
             Refusal = new RoundRefusal(Evaluation);
             Round = new RoundTransaction(engine.Database, Evaluation, Refusal);
             Direct = new DirectAdmission(Evaluation, Round, Refusal);
-            Settings.BeforeSessionChange = () => Evaluation.RequireHome();
+            Evaluation.SetFeature<ICarriedSession>(Carried = new CarriedSession(Settings, Refusal, (user.Id, database)));
+            Settings.BeforeSessionChange = Carried.Require;
         }
 
         var memory = new StatementMemory(0, Share);
@@ -60,12 +61,14 @@ internal sealed class SessionCore
 
     public SqlEngine Engine { get; }
 
-    /// <summary>Null in a client's own session, as are <see cref="Round"/> and <see cref="Refusal"/>.</summary>
+    /// <summary>Null in a client's own session, as are the next three.</summary>
     public DirectAdmission? Direct { get; }
 
     public RoundTransaction? Round { get; }
 
     public RoundRefusal? Refusal { get; }
+
+    public CarriedSession? Carried { get; }
 
     public MemoryShare Share { get; }
 

@@ -41,7 +41,8 @@ internal sealed class SessionParts
             core.Frame, Runner, Portals, Constraints, Undo, Ddl);
         Prepared = new PreparedStatements(
             core.Transaction, core.Evaluation, core.Work, core.Counts, Spread, Plans, Runner, core.Statements, Control, Commands);
-        SettingCommands = new SettingCommands(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, Control);
+        SettingCommands = new SettingCommands(
+            core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, Control, core.Direct);
         Activity = new SessionActivity(core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, NamedLocks);
         ServeFunctions();
     }
@@ -152,8 +153,8 @@ internal sealed class SessionParts
             Calls = new ProcedureCalls(core.Transaction, core.Settings, core.Evaluation, core.Frame, Rights, Spread, Plans, Runner),
             Cursors = new CursorCommands(core.Transaction, core.Evaluation, core.Frame, Plans, Runner, Portals),
             Locks = new LockCommand(core.Transaction, core.Evaluation, core.Frame, Rights, Runner, NamedLocks),
-            Discard = new DiscardCommand(
-                core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals, core.Statements, Ddl, channels),
+            Discard = new DiscardCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals,
+                core.Statements, Ddl, channels, core.Carried),
             Channels = channels,
             Prepared = Prepared,
             Settings = SettingCommands,

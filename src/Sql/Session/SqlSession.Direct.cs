@@ -19,7 +19,10 @@ public sealed partial class SqlSession
         Handover.NoteDraws(taken, pending);
 
     /// <inheritdoc/>
-    public void ReplaceUnnamed(DirectText text, ToldTypes? told) => Handover.ReplaceUnnamed(text, told);
+    public void NoteChange(byte[] newSettings, Discards discards) => Handover.NoteChange(newSettings, discards);
+
+    /// <inheritdoc/>
+    public void ReplaceStatement(string name, DirectText text, ToldTypes? told) => Handover.ReplaceStatement(name, text, told);
 
     /// <inheritdoc/>
     public void NoteAttempt(TimeSpan length, string lastText) => work.NoteAttempt(length, lastText);

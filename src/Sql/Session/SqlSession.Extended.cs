@@ -8,7 +8,11 @@ namespace Picodata.Sql;
 public sealed partial class SqlSession
 {
     /// <inheritdoc/>
-    public IPreparedStatement GetStatement(string name) => prepared.WithCurrentTypes(prepared.Find(name));
+    public IPreparedStatement GetStatement(string name)
+    {
+        prepared.TryFind(name)?.Retry?.Invoke();
+        return prepared.WithCurrentTypes(prepared.Find(name));
+    }
 
     /// <inheritdoc/>
     public IPortal GetPortal(string name) => portals.Find(name);

@@ -56,18 +56,7 @@ public sealed partial class SqlSession : ISqlSession
         !transaction.InBlock ? TransactionStatus.Idle : transaction.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
 
     /// <inheritdoc/>
-    public IReadOnlyDictionary<string, string> ReportedParameters
-    {
-        get
-        {
-            foreach ((string Name, string Value) _ in settings.TakeReports())
-            {
-                // The start of the session reports these.
-            }
-
-            return settings.Reported();
-        }
-    }
+    public IReadOnlyDictionary<string, string> ReportedParameters => settings.Reported();
 
     /// <inheritdoc/>
     public TimeSpan IdleTimeLimit => work.IdleLimit(transaction.InBlock);

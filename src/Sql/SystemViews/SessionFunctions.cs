@@ -74,7 +74,15 @@ internal static class SessionFunctions
 
         Add("pg_advisory_unlock_all", SqlType.Void, [], (_, context) =>
         {
-            context.System().AdvisoryLocks.ReleaseSession(Pid(context));
+            if (context.FindFeature<ICarriedSession>() is { } carried)
+            {
+                carried.Require();
+            }
+            else
+            {
+                context.System().AdvisoryLocks.ReleaseSession(Pid(context));
+            }
+
             return Datum.Text("");
         }, Volatility.Volatile);
     }

@@ -20,7 +20,11 @@ internal static class DirectReplies
                 Block = DirectValues.ReadBlock(ref reader),
                 End = (BlockEnd)reader.ReadInt64(),
                 Shape = (ulong)reader.ReadInt64(),
+                Description = reader.ReadBinary().ToArray(),
                 HasError = reader.ReadBoolean(),
+                Change = reader.AtEnd
+                    ? null
+                    : new SessionChange(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), (Discards)reader.ReadInt64()),
             };
     }
 
@@ -34,7 +38,15 @@ internal static class DirectReplies
             writer.WriteBlock(reply.Block);
             writer.WriteInt64((long)reply.End);
             writer.WriteInt64((long)reply.Shape);
+            writer.WriteBinary(reply.Description);
             writer.WriteBoolean(reply.HasError);
+            if (reply.Change is { } change)
+            {
+                writer.WriteBinary(change.Settings);
+                writer.WriteBinary(change.Profile);
+                writer.WriteInt64((long)change.Discards);
+            }
+
             return;
         }
 

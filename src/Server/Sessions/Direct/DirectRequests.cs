@@ -20,10 +20,13 @@ internal static class DirectRequests
             Spaces = ReadIds(ref reader),
             Bucket = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
             Drawn = DirectValues.ReadDrawn(ref reader) is [var drawn] ? drawn : null,
+            Describes = DirectValues.ReadList(ref reader, static (ref from) => from.ReadString()).FirstOrDefault(),
             OnlyDescribes = reader.ReadBoolean(),
             MayCommit = reader.ReadBoolean(),
             MayBeStale = reader.ReadBoolean(),
             MayTravel = reader.ReadBoolean(),
+            Settings = reader.ReadBinary() is { IsEmpty: false } settings ? settings.ToArray() : null,
+            Taken = DirectValues.ReadList(ref reader, static (ref from) => (from.ReadUInt32(), from.ReadInt64())),
             Action = (PartAction)reader.ReadInt64(),
             KeptStatements = (int)reader.ReadInt64(),
             TraceParent = ActivityContext.TryParse(reader.ReadString(), null, isRemote: true, out ActivityContext span) ? span : null,
@@ -54,10 +57,17 @@ internal static class DirectRequests
         }
 
         writer.WriteDrawn(request.Drawn is { } drawn ? [drawn] : []);
+        writer.WriteList<string>(request.Describes is { } described ? [described] : [], static (to, name) => to.WriteString(name));
         writer.WriteBoolean(request.OnlyDescribes);
         writer.WriteBoolean(request.MayCommit);
         writer.WriteBoolean(request.MayBeStale);
         writer.WriteBoolean(request.MayTravel);
+        writer.WriteBinary(request.Settings);
+        writer.WriteList(request.Taken, static (to, taken) =>
+        {
+            to.WriteUInt64(taken.SequenceOid);
+            to.WriteInt64(taken.Value);
+        });
         writer.WriteInt64((long)request.Action);
         writer.WriteInt64(request.KeptStatements);
         writer.WriteString(Traces.Current?.Id ?? "");

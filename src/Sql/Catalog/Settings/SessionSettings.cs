@@ -16,7 +16,9 @@ internal sealed class SessionSettings
     private readonly Dictionary<string, string> values = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string> sessionDefaults = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Change> changes = [];
-    private readonly HashSet<string> toReport = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The reported settings that were touched, with the values that the client knows.</summary>
+    private readonly Dictionary<string, string> toReport = new(StringComparer.OrdinalIgnoreCase);
 
     private SettingsMemory? memory;
 
@@ -252,7 +254,8 @@ internal sealed class SessionSettings
             return [];
         }
 
-        (string, string)[] reports = toReport.Select(name => (name, Show(name))).ToArray();
+        (string, string)[] reports =
+            [.. toReport.Keys.Order(StringComparer.Ordinal).Where(name => Show(name) != toReport[name]).Select(name => (name, Show(name)))];
         toReport.Clear();
         return reports;
     }
@@ -313,6 +316,7 @@ internal sealed class SessionSettings
             return; // it is so already, and clients need not be told
         }
 
+        NoteKnown(key);
         changes.Add(new Change(key, values.GetValueOrDefault(key), isLocal));
         if (value is null)
         {
@@ -326,8 +330,23 @@ internal sealed class SessionSettings
         Apply(key, TryGet(key) ?? "");
     }
 
+    /// <summary>Call this before a setting changes.</summary>
+    private void NoteKnown(string name)
+    {
+        if (SettingDef.TryFind(name) is { IsReported: true })
+        {
+            toReport.TryAdd(name, Show(name));
+        }
+
+        if (SessionIdentity.Keeps(name))
+        {
+            toReport.TryAdd("is_superuser", Show("is_superuser"));
+        }
+    }
+
     private void Restore(Change change)
     {
+        NoteKnown(change.Name);
         if (change.OldValue is null)
         {
             values.Remove(change.Name);
@@ -375,16 +394,6 @@ internal sealed class SessionSettings
             case "extra_float_digits":
                 Types.ExtraFloatDigits = int.Parse(value, System.Globalization.CultureInfo.InvariantCulture);
                 break;
-        }
-
-        if (SettingDef.TryFind(name) is { IsReported: true })
-        {
-            toReport.Add(name);
-        }
-
-        if (SessionIdentity.Keeps(name))
-        {
-            toReport.Add("is_superuser");
         }
     }
 

@@ -21,6 +21,10 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>True after an error, until it is rolled back to a savepoint.</summary>
     public bool IsFailed { get; init; }
 
+    /// <summary>True when names may mean other objects in it than outside. The role decides which schemas of the path count.</summary>
+    public bool HasOwnPath =>
+        Settings.Count > 0 && Settings.Any(setting => setting.Name == SessionPath.Setting || SessionIdentity.Keeps(setting.Name));
+
     /// <summary>For pg_stat_activity. Only the hand-over has it.</summary>
     public string LastText { get; init; } = "";
 

@@ -29,7 +29,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     {
         running = new Run(terms.Ticket, limits, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
         (given, mayTravel, mostDrawn) = (terms.Drawn, terms.MayTravel, KeyedPlan.MostDraws);
-        Require(
+        refusal.Require(
             terms.Ticket is null || (terms.Ticket.Version is { } version && (given?.LeaseVersion ?? version) == version),
             HomeReason.Unavailable);
     }
@@ -40,18 +40,23 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         Drawn.Clear();
     }
 
-    public void Require(bool holds, HomeReason reason) => refusal.Require(holds, reason);
+    /// <summary>Requires that the users and their rights are current, which only a lease guarantees.</summary>
+    public void AdmitRoleChange() => refusal.Require(running?.Ticket is not null, HomeReason.Command);
+
+    /// <summary>Requires that the statement has no limit of its own for moved rows, which only the home counts.</summary>
+    public void AdmitMotion(bool isLimited) => refusal.Require(!isLimited, HomeReason.Session);
 
     /// <summary>Requires that a plan can run at an owner, and that the home has claimed none of its tables.</summary>
     /// <param name="isNested">The statement is one of a function or of a foreign key.</param>
     public void Admit(CachedPlan plan, bool isNested)
     {
         Run run = running!.Value;
-        Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
-        Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
+        refusal.Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
+        refusal.Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
 
         // A replica may get new definitions after the statement's columns were described.
-        Require((isNested || plan.Catalog.Catalog.Version == run.CatalogVersion) && HasTables(plan.Keyed), HomeReason.Unavailable);
+        bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
+        refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
         if (!plan.IsBrief || (hasRunPlan && !isNested))
         {
             run.Limits.Watch();
@@ -63,8 +68,8 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// <summary>Requires that a foreign key's check may lock rows of a table.</summary>
     public void AdmitKeyLocks(TableDef table, bool isParent)
     {
-        Require(table.Spread is not null || (isParent && KeyedPlan.IsCopied(table)), HomeReason.HomeTable);
-        Require(
+        refusal.Require(table.Spread is not null || (isParent && KeyedPlan.IsCopied(table)), HomeReason.HomeTable);
+        refusal.Require(
             table.Spread is { } spread ? Ticket.Has(spread, writes: true) : Ticket.HasCopy(table.SpaceId, locksKeys: true),
             HomeReason.Unavailable);
     }
@@ -73,7 +78,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// Requires that no parent was missed because its commit has yet to arrive here. A parent that was found needs no such check.
     /// </summary>
     /// <param name="bucket">That of all parents that were looked for; null when a coordinator has looked for them.</param>
-    public void AdmitMissingParents(TableDef table, int? bucket) => Require(
+    public void AdmitMissingParents(TableDef table, int? bucket) => refusal.Require(
         table.Spread is not { } spread ? Ticket.HasCopy(table.SpaceId, locksKeys: false)
         : bucket is not { } only || !Ticket.IsHere(spread, only) || Ticket.Admits(spread, only),
         HomeReason.Unavailable);
@@ -88,7 +93,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
         List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
-        Require(!accesses.Exists(access => access.IsUnkeyed && Ticket.HomeHasBuckets(access.Table)), HomeReason.NoKey);
+        refusal.Require(!accesses.Exists(access => access.IsUnkeyed && Ticket.HomeHasBuckets(access.Table)), HomeReason.NoKey);
 
         // Another owner would draw new values, and leave a gap.
         if (mayTravel && Drawn.Count == 0 && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
@@ -96,7 +101,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             throw refusal.SendTo(first);
         }
 
-        Require(!local.SharesView, HomeReason.OtherRows);
+        refusal.Require(!local.SharesView, HomeReason.OtherRows);
         return accesses;
     }
 

@@ -6,7 +6,6 @@ using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -45,6 +44,22 @@ internal sealed class DirectHandover(
         }
     }
 
+    private (uint User, uint Database) Login => (login.UserId, login.DatabaseOid);
+
+    public void NoteChange(byte[] newSettings, Discards discards)
+    {
+        StoredSettings.Read(newSettings, settings, Login);
+        if (discards.HasFlag(Discards.Sequences))
+        {
+            sequences.Forget();
+        }
+
+        if (discards.HasFlag(Discards.Statements))
+        {
+            statements.Clear();
+        }
+    }
+
     public StatementText? TextOf(string statementName)
     {
         // In another time zone its literals would be other values.
@@ -69,12 +84,12 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
-    public void ReplaceUnnamed(DirectText text, ToldTypes? told)
+    public void ReplaceStatement(string name, DirectText text, ToldTypes? told)
     {
-        PrepareUnnamed(text, told);
+        PrepareQuietly(name, text, told);
         if (work.PassCancelOn())
         {
-            PrepareUnnamed(text, told);
+            PrepareQuietly(name, text, told);
         }
     }
 
@@ -93,11 +108,8 @@ internal sealed class DirectHandover(
 
         if (settingsState.OfSettings != settings.Version)
         {
-            var now = new MsgPackWriter();
-            now.WriteUInt64(login.UserId);
-            now.WriteUInt64(login.DatabaseOid);
-            settings.Write(now);
-            settingsState = (settings.Version, now.WrittenSpan.SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now.ToArray());
+            byte[] now = StoredSettings.Write(settings, Login);
+            settingsState = (settings.Version, now.AsSpan().SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now);
         }
 
         return new SessionState(settingsState.Bytes, sequences.Drawn);
@@ -106,14 +118,7 @@ internal sealed class DirectHandover(
     public void Resume(
         SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared)
     {
-        var reader = new MsgPackReader(state.Settings);
-        if ((reader.ReadUInt32(), reader.ReadUInt32()) != (login.UserId, login.DatabaseOid))
-        {
-            throw new DbException(SqlStates.AdminShutdown, "its user or its database has been replaced");
-        }
-
-        settings.Read(ref reader);
-        _ = settings.TakeReports();
+        StoredSettings.Read(state.Settings, settings, Login);
         sequences.Resume(state.Drawn, taken);
         work.Begin(null);
         try
@@ -145,24 +150,27 @@ internal sealed class DirectHandover(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }
 
-    private static PreparedStatement Failed(string name, DirectText text, DbException failure) =>
+    private static PreparedStatement Failed(string name, DirectText text, DbException failure, Action? retry = null) =>
         new(name, text.Sql, new PlannedStatement(new EmptyStatement(), [], null))
         {
             Failure = failure,
+            Retry = retry,
             Told = new StatementText(text, IsDirect: false),
         };
 
     /// <summary>Throws nothing, because the client expects no answer.</summary>
-    private void PrepareUnnamed(DirectText text, ToldTypes? told)
+    private void PrepareQuietly(string name, DirectText text, ToldTypes? told)
     {
         work.Begin(null, precedesStatement: true);
         try
         {
-            PreparedStatement again = Prepare("", text);
+            statements.Remove(name);
+            PreparedStatement again = Prepare(name, text);
             if (told is not null && DirectText.ShapeOf(again, definitions: 0) != text.Shape)
             {
                 // Definitions have changed since the description. Bind decides whether the result still fits.
-                again = Prepare("", new DirectText(text.Sql, told.ParameterOids));
+                statements.Remove(name);
+                again = Prepare(name, new DirectText(text.Sql, told.ParameterOids));
                 again.Columns = ToldColumns(again.Columns, told);
             }
 
@@ -170,7 +178,8 @@ internal sealed class DirectHandover(
         }
         catch (Exception error)
         {
-            TryKeepFailed(text, work.Told(error, text.Sql) as DbException ?? Unexpected(error));
+            DbException failure = work.Told(error, text.Sql) as DbException ?? Unexpected(error);
+            TryKeep(Failed(name, text, failure, () => ReplaceStatement(name, text, told)));
         }
         finally
         {
@@ -193,11 +202,11 @@ internal sealed class DirectHandover(
         return new DbException(SqlStates.InternalError, "internal error", hint: "see the server log for details");
     }
 
-    private void TryKeepFailed(DirectText unnamed, DbException failure)
+    private void TryKeep(PreparedStatement failed)
     {
         try
         {
-            statements.Put(Failed("", unnamed, failure));
+            statements.Put(failed);
         }
         catch (DbException)
         {

@@ -30,9 +30,6 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Unkeyed"/>
     public ShardAccess[] Unkeyed => Plan.Keyed!.Unkeyed;
 
-    /// <summary>Where its spread tables are placed, or its database if it has no such tables. Null when they are not.</summary>
-    public string? Replicaset => Tables is [var first, ..] ? first.Replicaset : Plan.Catalog.Catalog.Database.Replicaset;
-
     /// <summary>False when it neither reads a table nor calls a stored function.</summary>
     public bool MayUseRows => Spaces.Length > 0 || Plan.CallsRoutines;
 

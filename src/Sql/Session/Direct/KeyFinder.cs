@@ -33,6 +33,15 @@ public sealed class KeyFinder
     /// <summary>True when one of these is CALL or DO. Their keys show only when they run.</summary>
     public bool HasCalls { get; private set; }
 
+    /// <summary>True when one of these probably needs more than the session's settings, if it runs outside of a block.</summary>
+    public bool HasHomeCommands { get; private set; }
+
+    /// <summary>True when one of these sets the role. It needs the holder of a lease.</summary>
+    public bool SetsRole { get; private set; }
+
+    /// <summary>The name in a text that is a single DEALLOCATE; else null.</summary>
+    public string? Deallocates { get; private set; }
+
     /// <summary>Where the session's database is placed; null when it is not.</summary>
     public string? DatabasePlace => core.Transaction.Catalog.Catalog.Database.Replicaset;
 
@@ -57,7 +66,13 @@ public sealed class KeyFinder
             if (name is not null)
             {
                 PlannedStatement prepared = (await statements.AddAsync(name, text).ConfigureAwait(false)).Planned;
-                return prepared.Plan is { } its ? Add(its, null) : AddCommand(prepared.Statement);
+                if (prepared.Plan is { } its)
+                {
+                    return Add(its, null);
+                }
+
+                AddCommand(prepared.Statement);
+                return null;
             }
 
             if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
@@ -124,8 +139,9 @@ public sealed class KeyFinder
     internal void Clear()
     {
         Found.Clear();
+        Deallocates = null;
         core.Work.DirectLimits!.End();
-        HasCommands = BeginsBlock = HasCalls = hasLimit = hasPlanned = changesPath = false;
+        HasCommands = BeginsBlock = HasCalls = HasHomeCommands = SetsRole = hasLimit = hasPlanned = changesPath = false;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -139,20 +155,23 @@ public sealed class KeyFinder
         return parameters is not null && parameters.Length != plan.ParameterTypes.Count ? HomeReason.Error : keyed.LikelyRefusal;
     }
 
-    private HomeReason? AddCommand(Statement command)
+    private void AddCommand(Statement command)
     {
         HasCommands = true;
         HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement;
+        HasHomeCommands |= command is not (SetStatement or ResetStatement or ShowStatement or DiscardStatement or EmptyStatement
+            or CloseCursorStatement { Cursor: null } or UnlistenStatement { Channel: null } or DeallocateStatement { Name: null });
+        SetsRole |= command is SetStatement set && SessionIdentity.Keeps(set.Name);
         BeginsBlock |= command is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
 
         // No command runs here, so later names would be looked up in the wrong schemas.
         changesPath = command is SetStatement { Name: SessionPath.Setting };
-        return null;
     }
 
     private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string key)
     {
         IReadOnlyList<Statement> script = SqlParser.ParseScript(text.Sql);
+        Deallocates = script is [DeallocateStatement only] ? only.Name : null;
         foreach (Statement statement in script)
         {
             if (changesPath)

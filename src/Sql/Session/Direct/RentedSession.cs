@@ -28,7 +28,6 @@ public sealed class RentedSession
         statements = new ClientStatements(core, parts.Plans, parts.Prepared);
         Keys = new KeyFinder(core, parts.Plans, parts.Rights, statements);
         adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
-        _ = core.Settings.TakeReports();
     }
 
     /// <summary>Give it messages only within <see cref="RunAsync"/>.</summary>
@@ -54,6 +53,8 @@ public sealed class RentedSession
         try
         {
             round.Begin(terms);
+            core.Carried!.Begin(terms.Settings);
+            core.Sequences.NoteDraws(terms.Taken, []);
             admission.Begin(terms, limits, core.Transaction, core.Login.UserId);
             for (int i = 0; i < terms.Prepared.Count; i++)
             {
@@ -61,9 +62,9 @@ public sealed class RentedSession
             }
 
             await messages().ConfigureAwait(false);
-            BlockEnd end = Conclude();
+            (BlockEnd end, SessionChange? change) = (Conclude(), ChangeOfSession());
             outcome = !round.HasRows || await TryKeepAsync(terms.Ticket!).ConfigureAwait(false)
-                ? new RoundOutcome(null) { Block = round.Block, End = end }
+                ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }
                 : new RoundOutcome(terms.Ticket!.Refusal ?? (limits.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
         }
         catch (Exception error) when (!round.HasCommittedWrites && HomeReasons.Of(error) is { } reason)
@@ -109,6 +110,7 @@ public sealed class RentedSession
     public void GiveBack()
     {
         LeaveTransaction();
+        core.Carried!.End();
         admission.End();
         Keys.Clear();
         core.Statements.Clear();
@@ -161,6 +163,22 @@ public sealed class RentedSession
         refusal.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
         round.Block = carried.TryDescribe(round.Block!) ?? throw refusal.Refuse(HomeReason.Command);
         return BlockEnd.None;
+    }
+
+    /// <summary>Requires that the round has left a session whose statements can still be direct.</summary>
+    private SessionChange? ChangeOfSession()
+    {
+        if (core.Carried is not { IsInUse: true } client)
+        {
+            return null;
+        }
+
+        // The client's instance could not tell whether a value was drawn before or after the discard.
+        bool mixesDraws = client.Discards.HasFlag(Discards.Sequences) && admission.Drawn.Count > 0;
+        refusal.Require(round.Block is null && !mixesDraws, HomeReason.Command);
+        return new SessionChange(
+            StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
+            Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
     }
 
     /// <summary>Keeps or commits the round, and waits until all that it shows is durable. Returns false when it must be repeated.</summary>

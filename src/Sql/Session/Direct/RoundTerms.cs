@@ -12,6 +12,12 @@ public readonly record struct RoundTerms(
 {
     /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
     public bool MayTravel { get; init; }
+
+    /// <summary>The client's <see cref="SessionState.Settings"/>, for a round that may change its session. Else null.</summary>
+    public byte[]? Settings { get; init; }
+
+    /// <summary>The client's <see cref="DirectDraws.Taken"/>, for a round that seems to ask for such a value. Else empty.</summary>
+    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get => field ?? []; init; }
 }
 
 /// <summary>What a round has left.</summary>
@@ -29,6 +35,9 @@ public readonly record struct RoundOutcome(HomeReason? Refusal)
     /// client's instance has to tell them.
     /// </summary>
     public BlockState? Block { get; init; }
+
+    /// <summary>Null when it has left the client's session as it was.</summary>
+    public SessionChange? Change { get; init; }
 
     /// <summary>The client's instance still has to do this to <see cref="Block"/>.</summary>
     public BlockEnd End { get; init; }

@@ -67,7 +67,7 @@ internal sealed class SpreadStatements(
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
-        direct?.Require(!context.Motion.IsWished, HomeReason.Session);
+        direct?.AdmitMotion(context.Motion.IsWished);
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));

@@ -62,20 +62,14 @@ internal sealed class CursorCommands(
         return "DECLARE CURSOR";
     }
 
-    public string CloseCursor(CloseCursorStatement close)
+    public string Close(string name)
     {
-        if (close.Cursor is null)
+        if (!portals.Contains(name))
         {
-            portals.CloseAll(true);
-            return "CLOSE CURSOR ALL";
+            throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
         }
 
-        if (!portals.Contains(close.Cursor))
-        {
-            throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{close.Cursor}\" does not exist");
-        }
-
-        portals.Close(close.Cursor);
+        portals.Close(name);
         return "CLOSE CURSOR";
     }
 

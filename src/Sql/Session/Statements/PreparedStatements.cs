@@ -86,16 +86,7 @@ internal sealed class PreparedStatements(
         return await runner.CollectAsync(prepared.Planned, ArgumentsOf(execute)).ConfigureAwait(false);
     }
 
-    public string Deallocate(DeallocateStatement deallocate)
-    {
-        if (deallocate.Name is null)
-        {
-            statements.Clear();
-            return "DEALLOCATE ALL";
-        }
-
-        return statements.Remove(deallocate.Name) ? "DEALLOCATE" : throw Missing(deallocate.Name);
-    }
+    public string Deallocate(string name) => statements.Remove(name) ? "DEALLOCATE" : throw Missing(name);
 
     public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute.Name).Planned;
 

@@ -11,7 +11,7 @@ namespace Picodata.Sql;
 /// <summary>Runs SET, SHOW and RESET, and gives functions the same view of the session's settings.</summary>
 internal sealed class SettingCommands(
     SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, PendingNotices notices,
-    TransactionControl control) : ISettingsAccess
+    TransactionControl control, DirectAdmission? direct) : ISettingsAccess
 {
     private static readonly ResultColumn[] ShowAllColumns =
         [new("name", SqlType.Text), new("setting", SqlType.Text), new("description", SqlType.Text)];
@@ -80,18 +80,9 @@ internal sealed class SettingCommands(
         _ => settings.Show(name),
     };
 
-    public string Reset(ResetStatement reset)
+    public string Reset(string name)
     {
-        if (reset.Name == "all")
-        {
-            evaluation.RequireHome();
-            settings.ResetAll();
-        }
-        else
-        {
-            ChangeSetting(reset.Name, null, false);
-        }
-
+        ChangeSetting(name, null, false);
         return "RESET";
     }
 
@@ -112,6 +103,12 @@ internal sealed class SettingCommands(
         {
             throw new DbException(
                 SqlStates.InvalidParameterValue, $"invalid value for parameter \"{name}\": \"{value}\"", "List syntax is invalid.");
+        }
+
+        RequireKnown(name);
+        if (SessionIdentity.Keeps(name))
+        {
+            direct?.AdmitRoleChange();
         }
 
         settings.Set(name, value, isLocal);

@@ -29,8 +29,8 @@ public sealed class DirectActivityTests(DirectCluster cluster)
         await prepared.PrepareAsync();
         Assert.Equal($"idle, {read}", await ShownAsync(client, "state, query"));
 
-        await RunAsync(client, "SELECT 'at home'");
-        Assert.Equal("idle, SELECT 'at home'", await ShownAsync(client, "state, query, instance"));
+        await RunAsync(client, "SELECT FROM pg_am");
+        Assert.Equal("idle, SELECT FROM pg_am", await ShownAsync(client, "state, query, instance"));
     }
 
     [Theory]

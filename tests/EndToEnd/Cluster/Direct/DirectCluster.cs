@@ -66,8 +66,9 @@ public sealed class DirectCluster : IAsyncLifetime
     public async Task<double> CountAsync(string what = "direct_statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_{what}_total");
 
     /// <summary>Transactions of i2's clients that have needed the home for a reason.</summary>
-    public async Task<double> CountAtHomeAsync(string reason) =>
-        (await Scraped.FromAsync(door)).Sum("pico_sql_home_transactions_total", $"reason=\"{reason}\"");
+    /// <param name="reason">Null for all.</param>
+    public async Task<double> CountAtHomeAsync(string? reason = null) =>
+        (await Scraped.FromAsync(door)).Sum("pico_sql_home_transactions_total", reason is null ? "reason=" : $"reason=\"{reason}\"");
 
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")
@@ -84,7 +85,7 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>The first value of a statement, and whether the session at the home has not run it.</summary>
     public async Task<(object? Value, bool IsDirect)> TellAsync(NpgsqlConnection connection, string sql)
     {
-        await RunAsync(connection, "SELECT 'mark'");
+        await RunAsync(connection, "SELECT pg_backend_pid()");
         return (await RunAsync(connection, sql), await AtHomeAsync(WasDirect(connection)) is true);
     }
 

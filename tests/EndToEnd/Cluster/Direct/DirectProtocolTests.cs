@@ -36,7 +36,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (false, [.. Described(read), .. Bind("", "no number"), .. Execute, .. Sync, .. Bind("", key), .. Execute, .. Sync]),
             (false, [.. Described(read), .. Described("SELECT wrong"), .. Bind("", key), .. Execute, .. Sync]),
             (false, [.. Described(read), .. simple, .. Bind("", key), .. Execute, .. Sync]),
-            (false, [.. Described(read), .. Query("SELECT 1"), .. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Described(read), .. Query("SELECT FROM pg_am"), .. Bind("", key), .. Execute, .. Sync]),
             (false, [.. Described($"SELECT count(*) FROM {t} WHERE id <> $1"), .. Bind("", key), .. Execute, .. Sync]),
             (false, [.. Parse("s", read), .. Sync]),
             (true, [.. Bind("s", key, isBinary: true), .. Describe, .. Execute, .. Sync]),
@@ -47,7 +47,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (false, [.. Query($"COPY {t} (id) FROM STDIN"), .. Message('d', "x\n"u8.ToArray()), .. Message('c')]),
             (false, Query($"SELECT n::float8 FROM {t} WHERE id = $1")),
             (false, Query($"SELECT n::float8 FROM {t} WHERE id = {key}; SELECT 2")),
-            (false, Query("SELECT 1")),
+            (false, Query("SELECT FROM pg_am")),
             (true, [.. Bind("s", key), .. Execute, .. Sync]),
             (false, Query($"ALTER TABLE {t} RENAME note TO remark")),
             (false, [.. Bind("s", key), .. Execute, .. Sync]),
@@ -164,7 +164,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         await cluster.AtHomeAsync(change.Replace("{0}", t));
 
         Assert.Matches(answer, await AskAsync(client, [.. Bind("", key), .. Execute, .. Sync], limit.Token));
-        Assert.Matches("^T", await AskAsync(client, Query("SELECT 1"), limit.Token));
+        Assert.Matches("^T", await AskAsync(client, Query("SELECT FROM pg_am"), limit.Token));
     }
 
     [Fact]

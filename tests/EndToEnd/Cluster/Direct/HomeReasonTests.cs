@@ -17,7 +17,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("home_table", "SELECT count(*) FROM pg_class"),
         ("global_write", "DELETE FROM g_{t}"),
         ("no_key", "SELECT sum(n) FROM {t}"),
-        ("no_table", "SELECT 1"),
+        ("no_table", "SELECT pg_advisory_lock(1)|SELECT 1"),
         ("home_bucket", "SELECT n FROM {t} WHERE id = {home}"),
         ("home_bucket", "BEGIN|UPDATE {t} SET id = {home} WHERE id = {key}"),
         ("other_rows", "SELECT sum_{t}({key}, {other})"),

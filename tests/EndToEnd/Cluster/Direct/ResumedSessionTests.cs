@@ -33,6 +33,16 @@ public sealed class ResumedSessionTests
             var prepared = new NpgsqlCommand("SELECT count(*) FROM sample WHERE id <= $1", client) { Parameters = { new() { Value = 7L } } };
             await prepared.PrepareAsync();
             kept.Add((client, prepared, await RunAsync(client, "SELECT nextval('numbers')")));
+
+            // Outside the home's replicaset, the session ends without having heard of this setting.
+            await cluster.UntilAsync("the SET is direct", async () =>
+            {
+                await RunAsync(client, "SET app.tenant = 'b'");
+                return await cluster.AskAsync($"""
+                    SELECT ({WasDirect(client)}) OR replicaset_name = '{ClusterProcesses.DataReplicaset}'
+                    FROM _pico_instance WHERE name = '{name}'
+                    """) is true;
+            });
         }
 
         NpgsqlConnection[] ending = await Task.WhenAll(Unmovable.Select(_ => cluster[owner].OpenAsync()));
@@ -45,7 +55,7 @@ public sealed class ResumedSessionTests
             Assert.Equal(7L, await prepared.ExecuteScalarAsync());
             Assert.Equal(key, await RunAsync(client, $"SELECT id FROM sample WHERE id = {key}"));
             Assert.Equal(
-                $"admin clerk Asia/Tokyo a till {drawn}",
+                $"admin clerk Asia/Tokyo b till {drawn}",
                 await RunAsync(client, "SELECT concat_ws(' ', session_user, current_user, current_setting('TimeZone'), current_setting('app.tenant'), current_setting('application_name'), lastval())"));
             Assert.Equal("42501", await StateOfAsync(client, "DELETE FROM sample"));
             Assert.Equal("UTC", await RunAsync(client, "RESET ALL; SHOW TimeZone"));
@@ -78,7 +88,7 @@ public sealed class ResumedSessionTests
         long key = (await KeysAtAsync(cluster, owner))[0];
         await using NpgsqlConnection client = await cluster[owner].OpenAsync(), terminated = await cluster[owner].OpenAsync();
         await RunAsync(client, $"SELECT pg_terminate_backend({terminated.ProcessID})");
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => RunAsync(terminated, "SELECT 1"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => RunAsync(terminated, "SELECT pg_backend_pid()"));
         string add = $"UPDATE sample SET n = n + 1 WHERE id = {key} RETURNING n";
         int sum = 0;
         await cluster.UntilAsync("a statement is direct", async () =>

@@ -42,7 +42,7 @@ public sealed class EarlyCancelTests
         await using var client = new SqlClient(session);
 
         clock.Session = hasBlock ? null : session;
-        session.ReplaceUnnamed(new DirectText("select 1", []), told: null);
+        session.ReplaceStatement("", new DirectText("select 1", []), told: null);
         session.NoteAttempt(TimeSpan.FromMilliseconds(attemptMs), "");
         clock.Session = session;
         await (hasBlock ? session.TakeOverAsync(new BlockState(Guid.NewGuid(), DateTimeOffset.UnixEpoch, null)) : default);

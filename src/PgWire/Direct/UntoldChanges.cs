@@ -1,0 +1,103 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// The settings and prepared statements that a client's direct rounds have changed, until its session is told
+/// (docs/internals/direct.md). Used by one thread at a time.
+/// </summary>
+internal sealed class UntoldChanges
+{
+    /// <summary>Their texts count in nobody's memory, so the next one is prepared at the home.</summary>
+    private const int MostStatements = 256;
+
+    private readonly Dictionary<string, UntoldStatement> statements = [];
+
+    /// <summary>The names of statements that the session has, and the client has closed.</summary>
+    private readonly HashSet<string> closed = [];
+
+    private SessionChange? change;
+
+    public bool IsEmpty => change is null && statements.Count + closed.Count == 0;
+
+    public bool HasUnnamed => statements.ContainsKey("");
+
+    public bool HasRoom => statements.Count < MostStatements;
+
+    /// <summary>The session as it will be when it has been told.</summary>
+    public RestingSession ApplyTo(RestingSession session) =>
+        change is null ? session : session with { Profile = change.Profile, Settings = session.Settings is null ? null : change.Settings };
+
+    /// <summary>The statement that a name means to the client; null for none. It is direct only if its types are fixed.</summary>
+    /// <param name="ofSession">Gives the statements that the session has.</param>
+    public StatementText? Find(string name, Func<string, StatementText?> ofSession) =>
+        statements.TryGetValue(name, out UntoldStatement own) ? (own.Text is { } text ? new StatementText(text, text.Shape != 0) : null)
+        : closed.Contains(name) || change?.Discards.HasFlag(Discards.Statements) == true ? null
+        : ofSession(name);
+
+    /// <summary>Notes what an answered round has done.</summary>
+    public void Note(DirectRound round, DirectReply reply)
+    {
+        foreach (string name in round.Closed)
+        {
+            _ = statements.Remove(name) || closed.Add(name);
+        }
+
+        if (round.Named is var (named, text) && reply.Description.Length > 0)
+        {
+            statements[named] = new UntoldStatement(text with { Shape = reply.Shape }, reply.Description);
+        }
+
+        if (UnnamedAfter(round, reply) is { } unnamed)
+        {
+            statements[""] = unnamed;
+        }
+
+        change = reply.Change?.After(change) ?? change;
+        if (reply.Change?.Discards.HasFlag(Discards.Statements) == true)
+        {
+            statements.Clear();
+            closed.Clear();
+        }
+    }
+
+    /// <summary>Call this before the session gets a message. It need not prepare a statement that the message ends.</summary>
+    public void NoteNext(byte type, ReadOnlySpan<byte> body)
+    {
+        if (HasUnnamed && (type is (byte)'Q' or (byte)'X' || (type == (byte)'P' && body is [0, ..])))
+        {
+            statements[""] = UntoldStatement.Gone;
+        }
+    }
+
+    /// <summary>Returns the statements in the order in which the session has to be told, and forgets them.</summary>
+    public (string Name, UntoldStatement Statement)[] TakeStatements()
+    {
+        (string, UntoldStatement)[] taken = statements.Count + closed.Count == 0
+            ? []
+            : [.. closed.Select(name => (name, UntoldStatement.Gone)), .. statements.Select(own => (own.Key, own.Value))];
+        statements.Clear();
+        closed.Clear();
+        return taken;
+    }
+
+    public SessionChange? TakeChange()
+    {
+        (SessionChange? taken, change) = (change, null);
+        return taken;
+    }
+
+    /// <summary>Null when the round has not changed the unnamed statement.</summary>
+    private static UntoldStatement? UnnamedAfter(DirectRound round, DirectReply reply) =>
+        round.Parsed is not { } text ? (round.IsQuery ? UntoldStatement.Gone : null)
+        : reply.HasError ? LastParsed(round, reply.Answer)
+        : round.OnlyDescribes ? new UntoldStatement(text with { Shape = reply.Shape }, reply.Description)
+        : new UntoldStatement(text, []);
+
+    /// <summary>The messages after an error are skipped. An owner leaves the errors of Parse itself to the home.</summary>
+    private static UntoldStatement? LastParsed(DirectRound round, ReadOnlyMemory<byte> answer) =>
+        round.Steps.Where(step => step.IsParsed).Take(AnswerFrames.OfType(answer, '1').Count())
+            .Where(step => step.Name.Length == 0).ToList() is [.., var last]
+            ? new UntoldStatement(last.Text, [])
+            : null;
+}
