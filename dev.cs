@@ -107,6 +107,10 @@ int Test(string[] options)
         return 1;
     }
 
+    // Most processes of the tests live for seconds, and would spend a third of their time on compiling and on protecting the new code.
+    // Hot code still reaches the same tiers as in production: after 4,096 calls instead of 30.
+    Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x1000");
+    Environment.SetEnvironmentVariable("DOTNET_EnableWriteXorExecute", "0");
     var filter = new List<string>();
     if (!all || onlyLong)
     {

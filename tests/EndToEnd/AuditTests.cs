@@ -65,6 +65,7 @@ public sealed class AuditTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Under_nohup_files_can_be_rotated_and_commands_outlive_the_terminal_too()
     {
         string log = directory.Sub("i.words"), audit = directory.Sub("i.audit");

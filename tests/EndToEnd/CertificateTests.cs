@@ -17,6 +17,7 @@ public sealed class CertificateTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_renewed_certificate_is_shown_after_a_hangup()
     {
         using var authority = new CertificateFiles(Directory.CreateDirectory(directory.Sub("certificates")).FullName, "authority");

@@ -43,6 +43,7 @@ public sealed class FileRightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_new_directory_can_be_for_the_group_and_one_with_foreign_folders_keeps_its_mode()
     {
         string data = directory.Sub("i1"), shared = directory.Sub("shared");

@@ -13,6 +13,7 @@ public sealed class OperatorTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Who_an_instance_is_stands_in_its_directory()
     {
         string path = directory.Sub("i1");

@@ -126,6 +126,7 @@ public sealed class WhoseBackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Who_asks_for_a_signature_gets_no_copy_that_nobody_has_signed()
     {
         string keys = directory.Sub("keys"), key = Path.Combine(keys, "signing.pub");

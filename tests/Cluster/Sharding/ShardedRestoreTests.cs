@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.Sharding;
@@ -173,7 +174,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     [Fact]
     public async Task An_encrypted_incremental_backup_holds_logs_and_leads_to_the_marks_in_them()
     {
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         Backups.Keys = new BackupKeys { Readers = [reader], Signers = [signer] };
         await BackUpAsync();

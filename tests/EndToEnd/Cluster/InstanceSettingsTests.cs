@@ -11,6 +11,7 @@ public sealed class InstanceSettingsTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task System_functions_tell_of_each_member()
     {
         string config = cluster.Sub("second.yaml");
@@ -36,6 +37,7 @@ public sealed class InstanceSettingsTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Parameters_take_effect_on_a_replica()
     {
         string door = $"127.0.0.1:{Ports.Next()}";

@@ -11,6 +11,7 @@ public sealed class LoginCountTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Wrong_passwords_at_any_instance_lock_a_user_out_of_all()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2"), second = await cluster.StartAsync("i2");

@@ -13,6 +13,7 @@ public sealed class NotificationTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Listeners_at_any_instance_get_what_was_committed_in_its_order()
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2));

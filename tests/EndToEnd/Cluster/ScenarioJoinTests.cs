@@ -27,6 +27,7 @@ public sealed class ScenarioJoinTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Who_joins_syncs_its_log_as_its_tier_does_whatever_its_own_file_says()
     {
         await cluster.StartAsync("i1");

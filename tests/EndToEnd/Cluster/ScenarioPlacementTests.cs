@@ -26,6 +26,7 @@ public sealed class ScenarioPlacementTests : IDisposable
 
     /// <summary>Else the next instance in the same zone would become its partner.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_start_without_failure_domain_keeps_the_one_that_the_instance_has()
     {
         const string Domains = "SELECT name, CAST(failure_domain AS TEXT) FROM _pico_instance ORDER BY name";

@@ -13,6 +13,7 @@ public sealed class ScenarioReplicationTests : IDisposable
 
     /// <summary>Rows of UNLOGGED tables are where they were written, and nobody finds old ones there when the office has come back.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Unlogged_tables_are_empty_on_the_new_primary_and_on_the_old_one_when_it_rules_again()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "zone=a");

@@ -12,6 +12,7 @@ public sealed class UsersOnInstancesTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Sessions_at_another_instance_go_by_the_users_and_policies_of_now()
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2));

@@ -17,6 +17,7 @@ public sealed class SystemdNoticesTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Recovery_readiness_reload_and_stop_are_told_in_their_order()
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));

@@ -17,6 +17,7 @@ public sealed class MetricsTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Released_metrics_are_there_statements_are_counted_and_the_log_is_JSON()
     {
         using InstanceProcess instance = InstanceProcess.Planned(

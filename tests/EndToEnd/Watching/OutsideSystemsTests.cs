@@ -34,6 +34,7 @@ public sealed class OutsideSystemsTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Traces_reach_a_collector_whose_certificate_the_environment_names()
     {
         using X509Certificate2 certificate = WriteCertificate();
@@ -53,6 +54,7 @@ public sealed class OutsideSystemsTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_reload_of_the_service_fails_when_a_certificate_cannot_be_used()
     {
         using X509Certificate2 certificate = WriteCertificate();

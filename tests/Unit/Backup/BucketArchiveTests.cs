@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Storage.Files;
 using Picodata.Storage;
 using Xunit;
@@ -24,7 +25,7 @@ public sealed class BucketArchiveTests(ITestOutputHelper output)
     public async Task Small_logs_become_large_ones_and_every_moment_stays(bool isSealed)
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         await using ArchivedHistory history = await BeginAsync();
         history.Keys = isSealed ? new BackupKeys { Signers = [signer], Readers = [reader] } : BackupKeys.None;
         LogPlace cut = history.BackUp().Place;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Xunit;
 
@@ -18,7 +19,7 @@ public sealed class BucketTests(ITestOutputHelper output)
     public async Task Whatever_a_directory_holds_a_bucket_does()
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         var bucket = new ModelledBucket();
         await using ArchivedHistory history = await BeginAsync(bucket);
         history.Keys = new BackupKeys { Signers = [signer], Readers = [reader] };

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Xunit;
 
@@ -71,7 +72,7 @@ public sealed class DamageTests(ITestOutputHelper output)
     private async Task DamageAsync(int seed, int damages)
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         var chance = new Random(seed);
         await using ArchivedHistory history = await ArchivedHistory.BeginAsync(new ModelledDisk(seed));
         bool isSigned = seed % 3 != 0;

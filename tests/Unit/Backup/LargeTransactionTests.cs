@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
+using Picodata.Harness;
 using Picodata.Storage.Files;
 using Xunit;
 
@@ -16,7 +17,7 @@ public sealed class LargeTransactionTests
     public async Task It_is_restored_whole_or_not_at_all(bool isSealed)
     {
         using ECDsa signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using RSA reader = RSA.Create(2048);
+        using RSA reader = ReaderKeys.Get();
         await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
         history.Keys = isSealed ? new BackupKeys { Signers = [signer], Readers = [reader] } : BackupKeys.None;
         history.Create();

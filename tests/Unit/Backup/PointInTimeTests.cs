@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -65,7 +66,7 @@ public sealed class PointInTimeTests
     public async Task A_sealed_archive_keeps_what_was_archived_too()
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         await LosePowerArchivingAsync(step: 4, new BackupKeys { Signers = [signer], Readers = [reader] });
     }
 

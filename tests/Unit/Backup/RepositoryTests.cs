@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Xunit;
@@ -223,7 +224,7 @@ public sealed class RepositoryTests
     private static async Task<ArchivedHistory> FillAsync(bool isEncrypted = false, int logBytes = 600)
     {
         ArchivedHistory history = await BeginAsync();
-        history.Keys = isEncrypted ? new BackupKeys { Readers = [RSA.Create(2048)], Signers = [ECDsa.Create()] } : BackupKeys.None;
+        history.Keys = isEncrypted ? new BackupKeys { Readers = [ReaderKeys.Get()], Signers = [ECDsa.Create()] } : BackupKeys.None;
         history.Create();
         history.Put([.. Enumerable.Range(0, 600).Select(key => ((long)key, new Random(key).NextInt64()))]);
         history.BackUp();

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Storage.Files;
 using Xunit;
@@ -11,7 +12,7 @@ namespace Picodata.Unit.Backup;
 public sealed class SealedArchiveTests : IDisposable
 {
     private readonly ECDsa signer = ECDsa.Create(ECCurve.NamedCurves.nistP256), otherSigner = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-    private readonly RSA reader = RSA.Create(2048), second = RSA.Create(2048);
+    private readonly RSA reader = ReaderKeys.Get(), second = ReaderKeys.Get(1);
 
     public void Dispose() => Array.ForEach<IDisposable>([signer, otherSigner, reader, second], key => key.Dispose());
 

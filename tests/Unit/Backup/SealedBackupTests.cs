@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -17,9 +18,9 @@ public sealed class SealedBackupTests
     [Fact]
     public async Task Only_the_private_key_opens_an_encrypted_chain()
     {
-        using var key = RSA.Create(2048);
-        using var second = RSA.Create(2048);
-        using var stranger = RSA.Create(2048);
+        using var key = ReaderKeys.Get();
+        using var second = ReaderKeys.Get(1);
+        using var stranger = ReaderKeys.Get(2);
         await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
         history.Create();
         history.Put([.. Enumerable.Range(0, 500).Select(i => ((long)i, (long)i))]);
@@ -73,7 +74,7 @@ public sealed class SealedBackupTests
     public void What_was_written_is_read_and_nothing_shorter_longer_or_in_another_order(int length)
     {
         const int Chunk = BackupSeal.ChunkBytes + BackupSeal.TagBytes, Head = 16;
-        using var key = RSA.Create(2048);
+        using var key = ReaderKeys.Get();
         byte[] content = new byte[length];
         new Random(length).NextBytes(content);
         var disk = new ModelledDisk();
@@ -121,7 +122,7 @@ public sealed class SealedBackupTests
     [Fact]
     public void Keys_are_taken_for_what_they_are()
     {
-        using var rsa = RSA.Create(2048);
+        using var rsa = ReaderKeys.Get();
         using var ecdsa = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string one = rsa.ExportSubjectPublicKeyInfoPem(), both = new StringBuilder(one).Append("\nand another\n").Append(one).ToString();
         Assert.Equal([1, 2], new[] { one, both }.Select(pem => BackupKeys.ReadRecipients(pem, "file").Count));

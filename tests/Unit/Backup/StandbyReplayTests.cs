@@ -36,7 +36,7 @@ public sealed class StandbyReplayTests : IAsyncLifetime
     public async Task It_follows_a_growing_archive_through_failovers_and_power_losses(string archive, bool isSealed)
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         (source.Archive, source.Keys) = (archive, isSealed ? new BackupKeys { Signers = [signer], Readers = [reader] } : BackupKeys.None);
         await BeginAsync();
         var chance = new Random(1);
@@ -145,7 +145,7 @@ public sealed class StandbyReplayTests : IAsyncLifetime
     public async Task A_wrong_key_is_not_called_damage(string setting)
     {
         using var signer = ECDsa.Create();
-        using var reader = RSA.Create(2048);
+        using var reader = ReaderKeys.Get();
         await BeginAsync();
         source.Keys = new BackupKeys { Readers = [reader] };
         Moment sealedAway = PutInOwnRun(1);

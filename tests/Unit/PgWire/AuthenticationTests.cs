@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Picodata.Harness;
 using Picodata.PgWire;
 using Xunit;
 
@@ -247,7 +248,7 @@ public sealed class AuthenticationTests
 
     private static X509Certificate2 SelfSigned()
     {
-        using RSA key = RSA.Create(2048);
+        using RSA key = ReaderKeys.Get();
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         using X509Certificate2 made = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         return X509CertificateLoader.LoadPkcs12(made.Export(X509ContentType.Pkcs12), null);

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Picodata.Backup;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.Unit.Backup;
@@ -103,7 +103,7 @@ public sealed class RepositoryScrubTests
     private static async Task<ArchivedHistory> FillAsync(bool isEncrypted)
     {
         ArchivedHistory history = await ArchivedHistory.BeginAsync();
-        history.Keys = isEncrypted ? new BackupKeys { Readers = [RSA.Create(2048)] } : BackupKeys.None;
+        history.Keys = isEncrypted ? new BackupKeys { Readers = [ReaderKeys.Get()] } : BackupKeys.None;
         history.Create();
         history.BackUp();
         for (int i = 0; i < 60; i++)

@@ -11,6 +11,7 @@ namespace Picodata.Unit.Storage;
 public sealed class ReleasedMemoryTests
 {
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Updates_of_all_rows_never_fill_the_memory_with_old_ones()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
