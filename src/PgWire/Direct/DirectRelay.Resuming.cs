@@ -45,7 +45,10 @@ internal sealed partial class DirectRelay
             }
 
             resuming = resumed;
-            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. client.Draws.Taken]).Write();
+
+            // A statement that no longer fits the catalog would end the connection, and the client may have closed it for that reason.
+            var statements = home.Messages.Statements.Where(known => !client.Untold.IsGone(known.Key)).ToDictionary();
+            return new Resumption(rest.CancelKey, rest.State, statements, [.. client.Draws.Taken]).Write();
         }
         finally
         {

@@ -124,7 +124,7 @@ internal sealed class DirectRound
             {
                 case 'Q' when messages == 0:
                     Steps.Add(new RoundStep("", new DirectText(message.CString(), null)));
-                    return true;
+                    return message.IsAtEnd;
                 case 'C' when mayName && messages == Closes++ && message.Byte() == (byte)'S' && message.CString() is [_, ..] name:
                     message.End();
                     TryClose(name);

@@ -59,6 +59,11 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
                 continue;
             }
 
+            if (type == (byte)'P')
+            {
+                session.RequireToldSettings();
+            }
+
             bool hasWaited = false;
             try
             {

@@ -94,7 +94,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
     /// <summary>Such a round still runs at the holder of a lease, because rights and functions must be current.</summary>
     private static bool UsesOnlySession(KeyFinder keys) =>
-        !keys.HasHomeCommands && keys.Found.TrueForAll(statement => !statement.MayUseRows);
+        !keys.HasHomeCommands && keys.Found.TrueForAll(statement => !statement.MayUseRows && !statement.Draws);
 
     /// <summary>Gives the statement that was found last its parameters.</summary>
     private static HomeReason? Bind(RentedSession session, ReadOnlySpan<byte> binding)

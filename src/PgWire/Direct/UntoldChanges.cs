@@ -32,8 +32,11 @@ internal sealed class UntoldChanges
     /// <param name="ofSession">Gives the statements that the session has.</param>
     public StatementText? Find(string name, Func<string, StatementText?> ofSession) =>
         statements.TryGetValue(name, out UntoldStatement own) ? (own.Text is { } text ? new StatementText(text, text.Shape != 0) : null)
-        : closed.Contains(name) || change?.Discards.HasFlag(Discards.Statements) == true ? null
+        : IsGone(name) ? null
         : ofSession(name);
+
+    /// <summary>True when the client has given up the statement that the session has under this name.</summary>
+    public bool IsGone(string name) => closed.Contains(name) || change?.Discards.HasFlag(Discards.Statements) == true;
 
     /// <summary>Notes what an answered round has done.</summary>
     public void Note(DirectRound round, DirectReply reply)

@@ -176,7 +176,7 @@ public interface ISqlSession : IAsyncDisposable
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
     /// <summary>
-    /// Prepares a statement that the client has parsed at another instance. If that fails, each use tries again, and raises the error.
+    /// Prepares a statement that the client has parsed at another instance. After a failure, Bind and Describe try again.
     /// </summary>
     /// <param name="told">The types that the statement keeps; null when they are not fixed.</param>
     void ReplaceStatement(string name, DirectText text, ToldTypes? told) => CloseStatement(name);

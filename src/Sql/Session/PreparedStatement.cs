@@ -42,8 +42,8 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     /// <summary>Not null when it was parsed elsewhere, and cannot be the same here. It has no plan, and each use raises this.</summary>
     public DbException? Failure { get; init; }
 
-    /// <summary>Replaces it by another attempt, if the <see cref="Failure"/> may pass: its table may come back, for example.</summary>
-    public Action? Retry { get; init; }
+    /// <summary>What to prepare again at its next use, if the <see cref="Failure"/> may pass: its table may come back.</summary>
+    public (DirectText Text, ToldTypes? Types)? Retry { get; init; }
 
     public bool IsFromSql { get; init; }
 

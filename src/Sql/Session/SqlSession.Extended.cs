@@ -10,7 +10,11 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public IPreparedStatement GetStatement(string name)
     {
-        prepared.TryFind(name)?.Retry?.Invoke();
+        if (prepared.TryFind(name)?.Retry is var (text, types))
+        {
+            ReplaceStatement(name, text, types);
+        }
+
         return prepared.WithCurrentTypes(prepared.Find(name));
     }
 

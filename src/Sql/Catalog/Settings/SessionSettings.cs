@@ -37,6 +37,9 @@ internal sealed class SessionSettings
     /// <summary>Called before a change that outlasts the transaction, or needs the session's start-up values.</summary>
     public Action? BeforeSessionChange { get; set; }
 
+    /// <summary>True while a reported setting has another value than the client knows.</summary>
+    public bool HasReports => toReport.Count > 0 && toReport.Any(known => Show(known.Key) != known.Value);
+
     /// <summary>Position to come back to with <see cref="RollbackTo"/>.</summary>
     public int Mark => changes.Count;
 

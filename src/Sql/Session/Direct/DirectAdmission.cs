@@ -40,7 +40,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         Drawn.Clear();
     }
 
-    /// <summary>Requires that the users and their rights are current, which only a lease guarantees.</summary>
+    /// <summary>Requires that the rights are as current as those of a statement. Without a ticket they may be of any age.</summary>
     public void AdmitRoleChange() => refusal.Require(running?.Ticket is not null, HomeReason.Command);
 
     /// <summary>Requires that the statement has no limit of its own for moved rows, which only the home counts.</summary>

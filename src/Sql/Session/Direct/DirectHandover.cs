@@ -150,7 +150,7 @@ internal sealed class DirectHandover(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }
 
-    private static PreparedStatement Failed(string name, DirectText text, DbException failure, Action? retry = null) =>
+    private static PreparedStatement Failed(string name, DirectText text, DbException failure, (DirectText, ToldTypes?)? retry = null) =>
         new(name, text.Sql, new PlannedStatement(new EmptyStatement(), [], null))
         {
             Failure = failure,
@@ -179,7 +179,7 @@ internal sealed class DirectHandover(
         catch (Exception error)
         {
             DbException failure = work.Told(error, text.Sql) as DbException ?? Unexpected(error);
-            TryKeep(Failed(name, text, failure, () => ReplaceStatement(name, text, told)));
+            TryKeep(Failed(name, text, failure, (text, told)));
         }
         finally
         {

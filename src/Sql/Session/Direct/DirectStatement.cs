@@ -39,6 +39,9 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>It may write or lock rows, also through its functions.</summary>
     public bool MayWrite => Plan.Keyed!.Writes || Plan.CallsWriters;
 
+    /// <inheritdoc cref="KeyedPlan.Draws"/>
+    public bool Draws => Plan.Keyed!.Draws;
+
     /// <summary>True when a sequence gives a part of its key.</summary>
     public bool DrawsKey => Plan.Keyed!.SequenceOid != 0;
 

@@ -126,7 +126,7 @@ public sealed class KeyFinder
     {
         try
         {
-            return statement.MayWrite || statement.Plan.Keyed!.Draws ? Reader.Leader : Enum.Parse<Reader>(
+            return statement.MayWrite || statement.Draws ? Reader.Leader : Enum.Parse<Reader>(
                 ReadPreference.Of(statement.Plan.Statement, statement.Parameters!) ?? core.Settings.Get("read_preference"),
                 ignoreCase: true);
         }

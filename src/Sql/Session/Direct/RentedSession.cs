@@ -84,6 +84,9 @@ public sealed class RentedSession
     /// <inheritdoc cref="RoundTransaction.MayAnswerWith"/>
     public bool MayAnswerWith(DbException error) => round.MayAnswerWith(error);
 
+    /// <summary>Call this before a Parse. Other sessions will read its text under the settings that the client was told.</summary>
+    public void RequireToldSettings() => refusal.Require(!core.Settings.HasReports, HomeReason.Command);
+
     /// <inheritdoc cref="RoundRefusal.Refuse"/>
     public DbException Refuse(HomeReason reason) => refusal.Refuse(reason);
 
@@ -173,9 +176,9 @@ public sealed class RentedSession
             return null;
         }
 
-        // The client's instance could not tell whether a value was drawn before or after the discard.
-        bool mixesDraws = client.Discards.HasFlag(Discards.Sequences) && admission.Drawn.Count > 0;
-        refusal.Require(round.Block is null && !mixesDraws, HomeReason.Command);
+        // The client's instance could not tell whether a value or a statement has come before or after the discard.
+        Discards added = (admission.Drawn.Count > 0 ? Discards.Sequences : 0) | (core.Statements.Count > 0 ? Discards.Statements : 0);
+        refusal.Require(round.Block is null && (client.Discards & added) == 0, HomeReason.Command);
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
             Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);

@@ -54,6 +54,29 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         Assert.True(await cluster.CountAsync() > before);
     }
 
+    [Fact]
+    public async Task Rare_rounds_get_the_bytes_that_they_get_at_the_home()
+    {
+        string t = await TablesAsync(), read = Text("SELECT '2020-01-01 00:00'::timestamptz, 'a\\\\b' FROM {t} WHERE id = {key}", t);
+        byte[] again = [.. Bind(""), .. Execute, .. Sync];
+        byte[][] rounds =
+        [
+            Batch("DEALLOCATE ALL; SELECT 1"), again,
+            [.. Parse("c", "COMMIT"), .. Sync],
+            [.. Batch($"BEGIN; SET LOCAL TimeZone = 'Asia/Tokyo'; {read}")[..^Sync.Length], .. Bind("c"), .. Execute, .. Sync], again,
+            [
+                .. Batch("BEGIN; SET LOCAL standard_conforming_strings = off")[..^Sync.Length], .. Parse("s", read), .. Bind("s"),
+                .. Execute, .. Bind("c"), .. Execute, .. Sync,
+            ],
+            [.. Bind("s"), .. Execute, .. Sync],
+            Query("DEALLOCATE s\0junk"), Query("DEALLOCATE s"),
+        ];
+
+        Assert.Equal(
+            await TalkAsync(cluster.Processes["i1"], $"raw_{t}", "off", rounds),
+            await TalkAsync(cluster.Processes["i2"], $"raw_{t}", "on", rounds));
+    }
+
     /// <summary>The requests are those of Npgsql's pool, without and with prepared statements, of asyncpg's, and of applications.</summary>
     [Theory]
     [InlineData("DISCARD ALL|{read}")]
@@ -75,13 +98,11 @@ public sealed class SessionCommandTests(DirectCluster cluster)
             double before = await cluster.CountAtHomeAsync();
             foreach (string sql in Text(request, t).Split('|'))
             {
-                Assert.Matches("^12[^E]", await AskAsync(client, sql.Contains(';') ? Script(sql) : Unnamed(sql), limit.Token));
+                Assert.Matches("^12[^E]", await AskAsync(client, Batch(sql), limit.Token));
             }
 
             return await cluster.CountAtHomeAsync() == before;
         });
-
-        static byte[] Script(string sql) => [.. sql.Split(';').SelectMany(one => Unnamed(one)[..^Sync.Length]), .. Sync];
     }
 
     /// <summary>PHP's PDO and Rust's tokio-postgres prepare each statement under a new name, and give it up after one run.</summary>
@@ -169,6 +190,8 @@ public sealed class SessionCommandTests(DirectCluster cluster)
     private static byte[] Close(string name) => Message('C', RawRounds.Text($"S{name}"));
 
     private static byte[] Unnamed(string sql) => [.. Parse("", sql), .. Bind(""), .. Execute, .. Sync];
+
+    private static byte[] Batch(string sql) => [.. sql.Split(';').SelectMany(one => Unnamed(one)[..^Sync.Length]), .. Sync];
 
     private (string Text, byte[] Round) NextRound(Random chance, string t)
     {
