@@ -4,7 +4,8 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part scale|speed|placed|transfers] [--against PROGRAM]
+// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
+//                    [--part scale|speed|placed|transfers] [--workload NAME] [--against PROGRAM]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -16,6 +17,7 @@ int missed = Number("--missed", 2_000_000);
 int runs = Number("--runs", 1);
 string? against = args.SkipWhile(argument => argument != "--against").ElementAtOrDefault(1);
 string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefault(1);
+string? workload = args.SkipWhile(argument => argument != "--workload").ElementAtOrDefault(1);
 (string Name, Action<string> Run)[] sections =
 [
     ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
@@ -54,6 +56,12 @@ if (part is not (null or "scale" or "speed" or "placed" or "transfers"))
     return 1;
 }
 
+if (workload is not null && !ScaleOutRun.Names.Contains(workload))
+{
+    Console.Error.WriteLine($"shards has no workload {workload}; it has: {string.Join(", ", ScaleOutRun.Names)}");
+    return 1;
+}
+
 Shell.Run(Path.Combine(Shell.FindRoot(), "picodata"), "--version");
 foreach ((string name, Action<string> run) in sections.Where(section => chosen.Count == 0 || chosen.Contains(section.Name)))
 {
@@ -78,7 +86,7 @@ void RunShards(string root)
 {
     if (part is null or "scale")
     {
-        FixedCode.Run(new ScaleOutRun(root, seconds).RunAsync);
+        new ScaleOutRun(root, Number("--seconds", 2), workload).Run();
     }
 
     if (part is null or "speed")

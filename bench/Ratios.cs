@@ -16,14 +16,18 @@ internal static class Ratios
         return figure;
     }
 
+    public static double Median(IEnumerable<double> figures)
+    {
+        double[] sorted = [.. figures.Order()];
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+
     /// <summary>Prints what was noted more than once, and forgets everything.</summary>
     public static void Summarize()
     {
         foreach ((string name, List<double> figures) in Noted.Where(pair => pair.Value.Count > 1))
         {
-            double[] sorted = [.. figures.Order()];
-            double median = (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
-            Console.WriteLine($"   {name,-58} minimum {sorted[0],6:F2}   median {median,6:F2}   maximum {sorted[^1],6:F2}");
+            Console.WriteLine($"   {name,-58} minimum {figures.Min(),6:F2}   median {Median(figures),6:F2}   maximum {figures.Max(),6:F2}");
         }
 
         Noted.Clear();

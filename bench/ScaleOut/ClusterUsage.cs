@@ -6,15 +6,15 @@ namespace Picodata.Bench;
 /// <summary>What the instances of a cluster have used during some time.</summary>
 /// <param name="Processor">Seconds, for each instance.</param>
 /// <param name="Segments">TCP segments with data on the whole machine. Messages that are sent together count once.</param>
-internal sealed record ClusterUsage(TimeSpan Elapsed, double[] Processor, double Segments)
+internal sealed record ClusterUsage(TimeSpan Elapsed, Dictionary<InstanceProcess, double> Processor, double Segments)
 {
     public static async Task<ClusterUsage> MeasureAsync(InstanceProcess[] instances, Func<Task> work)
     {
-        TimeSpan[] before = [.. instances.Select(IdleRun.ProcessorTime)];
+        Dictionary<InstanceProcess, TimeSpan> before = instances.ToDictionary(instance => instance, IdleRun.ProcessorTime);
         long segments = SentSegments();
         var watch = Stopwatch.StartNew();
         await work();
-        double[] processor = [.. instances.Zip(before, (instance, used) => (IdleRun.ProcessorTime(instance) - used).TotalSeconds)];
+        var processor = before.ToDictionary(old => old.Key, old => (IdleRun.ProcessorTime(old.Key) - old.Value).TotalSeconds);
         return new ClusterUsage(watch.Elapsed, processor, SentSegments() - segments);
     }
 
@@ -22,7 +22,7 @@ internal sealed record ClusterUsage(TimeSpan Elapsed, double[] Processor, double
     public ClusterUsage Beyond(ClusterUsage idle)
     {
         double scale = Elapsed / idle.Elapsed;
-        double[] processor = [.. Processor.Zip(idle.Processor, (used, atRest) => used - (atRest * scale))];
+        var processor = Processor.ToDictionary(used => used.Key, used => used.Value - (idle.Processor[used.Key] * scale));
         return new ClusterUsage(Elapsed, processor, Segments - (idle.Segments * scale));
     }
 

@@ -15,17 +15,26 @@ internal sealed class HomeTransactions
         return plan with { Arguments = Scraped.Listen(doors[^1]) };
     }
 
-    /// <summary>The counts since the instances started, by reason.</summary>
-    public async Task<Dictionary<string, double>> CountAsync() =>
+    /// <summary>Adds the transactions that have needed the home during some work to their counts by reason.</summary>
+    public async Task CountAsync(Dictionary<string, double> counts, Func<Task> work)
+    {
+        Dictionary<string, double> before = await ReadAsync();
+        await work();
+        foreach ((string reason, double count) in await ReadAsync())
+        {
+            counts[reason] = counts.GetValueOrDefault(reason) + count - before[reason];
+        }
+    }
+
+    /// <summary>Each reason with its share of all transactions.</summary>
+    public static string Describe(Dictionary<string, double> counts, double transactions) => string.Join(
+        ", ",
+        counts.Select(count => (Reason: count.Key, Share: count.Value / transactions))
+            .Where(one => one.Share >= 0.001).OrderByDescending(one => one.Share).Select(one => $"{one.Reason} {one.Share:P1}"));
+
+    private async Task<Dictionary<string, double>> ReadAsync() =>
         (await Task.WhenAll(doors.Select(Scraped.FromAsync)))
             .SelectMany(metrics => metrics.Series("pico_sql_home_transactions_total"))
             .GroupBy(series => series.Labels.Split("reason=\"")[1].Split('"')[0])
             .ToDictionary(reason => reason.Key, reason => reason.Sum(series => series.Value));
-
-    /// <summary>Each reason that has grown between two counts, as a share of all transactions.</summary>
-    public static string Describe(Dictionary<string, double> before, Dictionary<string, double> after, double transactions) => string.Join(
-        ", ",
-        after.Select(now => (Reason: now.Key, Share: (now.Value - before[now.Key]) / transactions))
-            .Where(grown => grown.Share >= 0.001).OrderByDescending(grown => grown.Share)
-            .Select(grown => $"{grown.Reason} {grown.Share:P1}"));
 }

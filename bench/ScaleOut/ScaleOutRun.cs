@@ -7,14 +7,12 @@ namespace Picodata.Bench;
 /// of separate machines. Each replicaset has eight clients, so that commits share their syncs alike.
 ///
 /// Processes that share a machine make each other's work dearer. So the peer of a cluster is as many unrelated instances, which run the
-/// same workload together just before it.
+/// same workload together. The two take turns, and each figure is the median of the turns' ratios.
 /// </summary>
-internal sealed class ScaleOutRun(string root, int seconds)
+/// <param name="only">The name of the one workload to run; null for all.</param>
+internal sealed class ScaleOutRun(string root, int seconds, string? only)
 {
-    private const int WarmSeconds = 1;
-
-    /// <summary>A client has then run each kind of transaction three times, so its driver has prepared their statements.</summary>
-    private const int WarmTransactions = 20;
+    private const int Turns = 5;
 
     private static readonly Workload[] Workloads =
     [
@@ -23,31 +21,39 @@ internal sealed class ScaleOutRun(string root, int seconds)
     ];
 
     private readonly List<LoadedCluster> singles = [];
+    private readonly ModelRun model = new(root);
 
-    /// <summary>Microseconds for each transaction of one instance that has the machine to itself.</summary>
-    private readonly Dictionary<Workload, double> alone = [];
-
-    /// <summary>What the running instances use at rest. The unrelated ones come first.</summary>
+    /// <summary>What the running instances use at rest.</summary>
     private ClusterUsage? idle;
 
-    public async Task RunAsync()
+    public static IEnumerable<string> Names => Workloads.Select(workload => workload.Name);
+
+    public void Run()
+    {
+        FixedCode.Run(MeasureAsync);
+        if (only is null)
+        {
+            model.Run();
+        }
+    }
+
+    private async Task MeasureAsync()
     {
         try
         {
-            foreach (int replicasets in new[] { 1, 2, 4 })
+            foreach (int replicasets in (int[])[2, 4])
             {
                 while (singles.Count < replicasets)
                 {
                     singles.Add(await LoadedCluster.StartAsync(Path.Combine(root, $"single{singles.Count}"), 1));
                 }
 
-                await using LoadedCluster? cluster =
-                    replicasets > 1 ? await LoadedCluster.StartAsync(Path.Combine(root, $"of{replicasets}"), replicasets) : null;
+                await using LoadedCluster cluster = await LoadedCluster.StartAsync(Path.Combine(root, $"of{replicasets}"), replicasets);
                 idle = null;
-                foreach (Workload workload in Workloads)
+                foreach (Workload workload in Workloads.Where(workload => only is null || workload.Name == only))
                 {
-                    double peer = await MeasureSinglesAsync(workload, cluster);
-                    await (cluster is null ? Task.CompletedTask : CompareAsync(workload, cluster, peer));
+                    await CompareAsync(workload, cluster);
+                    await cluster.CheckAsync(workload);
                 }
             }
         }
@@ -57,70 +63,72 @@ internal sealed class ScaleOutRun(string root, int seconds)
         }
     }
 
-    private static async Task RepeatAsync(Workload workload, Terminal[] clients, int seconds)
+    private async Task CompareAsync(Workload workload, LoadedCluster cluster)
     {
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        await Task.WhenAll(clients.Select(client => Task.Run(() => client.RepeatAsync(workload, stop.Token))));
-    }
-
-    /// <summary>Returns the microseconds that a transaction costs its instance.</summary>
-    private async Task<double> MeasureSinglesAsync(Workload workload, LoadedCluster? cluster)
-    {
-        Costs costs = await MeasureAsync(workload, singles.SelectMany(single => single.Connect(isRouted: true)), cluster);
-        double each = costs.Microseconds[..singles.Count].Sum();
-        alone.TryAdd(workload, each);
-        string name = $"{workload.Name} on {singles.Count} unrelated";
-        Console.WriteLine(
-            $"   {name,-40} against one alone {Ratios.Of($"{name}, against one alone", each / alone[workload])} ({each:F0} µs), "
-                + $"{costs.Messages:F1} messages; {costs.Transactions:N0} transactions");
-        return each;
-    }
-
-    private async Task CompareAsync(Workload workload, LoadedCluster cluster, double peer)
-    {
-        foreach (bool isRouted in new[] { true, false })
-        {
-            Costs costs = await MeasureAsync(workload, cluster.Connect(isRouted), cluster);
-            double[] own = costs.Microseconds[singles.Count..];
-            string name = $"{workload.Name} on {own.Length}, clients {(isRouted ? "at owners" : "at random")}";
-            Console.WriteLine(
-                $"   {name,-40} busiest process {Ratios.Of($"{name}, busiest process", own.Max() / peer)} "
-                    + $"({string.Join(" + ", own.Select(one => $"{one:F0}"))} µs), {Ratios.Note($"{name}, messages", costs.Messages):F1} "
-                    + $"messages; {costs.Transactions:N0} transactions, {costs.Conflicts} conflicts");
-            Console.Write(costs.AtHome.Length == 0 ? "" : $"      at the home: {costs.AtHome}\n");
-        }
-
-        await cluster.CheckAsync(workload);
-    }
-
-    private async Task<Costs> MeasureAsync(Workload workload, IEnumerable<Task<Terminal>> connecting, LoadedCluster? cluster)
-    {
-        InstanceProcess[] instances = [.. singles.SelectMany(single => single.Instances), .. cluster?.Instances ?? []];
-        HomeTransactions atHome = cluster?.AtHome ?? new HomeTransactions();
-        Terminal[] clients = await Task.WhenAll(connecting);
+        List<SteadyLoad> loads = [];
         try
         {
-            while (clients.Any(client => client.Begun < WarmTransactions))
+            SteadyLoad peer = await AddAsync(singles, singles.SelectMany(single => single.Connect(isRouted: true)));
+            SteadyLoad routed = await AddAsync([cluster], cluster.Connect(isRouted: true));
+            SteadyLoad spread = await AddAsync([cluster], cluster.Connect(isRouted: false));
+            ModelLoads? forModel = only is null && workload.InModel is not null && singles.Count == 2
+                ? new ModelLoads(
+                    await AddAsync(singles[..1], singles[0].Connect(isRouted: true)), peer, await WithinAsync(1, 1),
+                    await WithinAsync(1, 0), await WithinAsync(0, 0), await WithinAsync(0, 1))
+                : null;
+            string atHome = await TakeTurnsAsync(loads, cluster, [routed, spread]);
+            Report(workload, routed, peer, isRouted: true);
+            Report(workload, spread, peer, isRouted: false);
+            Console.Write(atHome.Length == 0 ? "" : $"      at the home: {atHome}\n");
+            if (forModel is not null)
             {
-                await RepeatAsync(workload, clients, WarmSeconds);
+                model.NoteCosts(workload.InModel!.Value, forModel);
             }
-
-            idle ??= await ClusterUsage.MeasureAsync(instances, () => Task.Delay(TimeSpan.FromSeconds(5)));
-            Dictionary<string, double> before = await atHome.CountAsync();
-            ClusterUsage usage = (await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds))).Beyond(idle);
-            double count = clients.Sum(client => client.Transactions);
-            double messages = (usage.Segments - clients.Sum(client => client.RoundTrips)) / count;
-            return new Costs(
-                [.. usage.Processor.Select(used => 1e6 * used / count)], messages, count, clients.Sum(client => client.Conflicts),
-                HomeTransactions.Describe(before, await atHome.CountAsync(), count));
         }
         finally
         {
-            await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+            await Task.WhenAll(loads.Select(load => load.DisposeAsync().AsTask()));
+        }
+
+        Task<SteadyLoad> WithinAsync(int owner, int instance) => AddAsync([cluster], cluster.ConnectWithin(owner, instance));
+
+        async Task<SteadyLoad> AddAsync(List<LoadedCluster> used, IEnumerable<Task<Terminal>> clients)
+        {
+            loads.Add(new SteadyLoad(workload, [.. used.SelectMany(one => one.Instances)], await Task.WhenAll(clients)));
+            await loads[^1].WarmUpAsync();
+            return loads[^1];
         }
     }
 
-    /// <param name="Microseconds">For each transaction, at each instance.</param>
-    /// <param name="AtHome">The shares of the transactions that have needed the home, by their reasons.</param>
-    private sealed record Costs(double[] Microseconds, double Messages, double Transactions, long Conflicts, string AtHome);
+    /// <summary>Returns the shares of the reported loads' transactions that have needed the home, by their reasons.</summary>
+    private async Task<string> TakeTurnsAsync(List<SteadyLoad> loads, LoadedCluster cluster, SteadyLoad[] reported)
+    {
+        InstanceProcess[] running = [.. singles.Append(cluster).SelectMany(one => one.Instances)];
+        idle ??= await ClusterUsage.MeasureAsync(running, () => Task.Delay(TimeSpan.FromSeconds(5)));
+        Dictionary<string, double> atHome = [];
+        foreach (SteadyLoad load in Enumerable.Repeat(loads, Turns).SelectMany(turn => turn))
+        {
+            Task TurnAsync() => load.MeasureAsync(seconds, idle);
+            await (reported.Contains(load) ? cluster.AtHome.CountAsync(atHome, TurnAsync) : TurnAsync());
+        }
+
+        return HomeTransactions.Describe(atHome, reported.Sum(load => load.Transactions));
+    }
+
+    private void Report(Workload workload, SteadyLoad load, SteadyLoad peer, bool isRouted)
+    {
+        double[] ratios = load.Against(peer, Enumerable.Max);
+        IEnumerable<double> times = singles.Select((_, instance) => Ratios.Median(load.Rounds.Select(one => one.Microseconds[instance])));
+        string name = $"{workload.Name} on {singles.Count}, clients {(isRouted ? "at owners" : "at random")}";
+        double messages = Ratios.Note($"{name}, messages", Ratios.Median(load.Rounds.Select(round => round.Messages)));
+        Console.WriteLine(
+            $"   {name,-40} busiest process {Ratios.Of($"{name}, busiest process", Ratios.Median(ratios))} "
+                + $"({ratios.Min():F2} to {ratios.Max():F2}; {string.Join(" + ", times.Select(time => $"{time:F0}"))} µs), "
+                + $"{messages:F1} messages against {peer.Rounds[0].Messages:F1}; "
+                + $"{load.Transactions:N0} transactions, {load.Conflicts} conflicts");
+        if (workload.InModel is { } work)
+        {
+            model.NoteFigure(work, singles.Count, isRouted, Ratios.Median(ratios));
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using Picodata.ClusterUnit.Scale;
+
 namespace Picodata.Bench;
 
 /// <summary>What an ORM sends for a web application whose tables are distributed by the tenant.</summary>
@@ -24,7 +26,8 @@ internal static class TenantWorkloads
         "tenant", AddTicketAsync,
         "SELECT count(*) FROM project LEFT JOIN (SELECT tenant, project AS id, count(*) AS n FROM ticket GROUP BY 1, 2) counted "
             + "USING (tenant, id) WHERE tickets <> coalesce(n, 0)",
-        "SELECT count(*) - count(DISTINCT id) FROM ticket");
+        "SELECT count(*) - count(DISTINCT id) FROM ticket")
+    { InModel = ModelledWork.Tenant };
 
     /// <summary>The writes of <see cref="Transaction"/>, as an ORM saves them in one batch.</summary>
     public static Workload Batch { get; } = new(
@@ -43,7 +46,8 @@ internal static class TenantWorkloads
         Transaction.Conditions);
 
     public static Workload Read { get; } = new("read", client =>
-        client.NumberAsync("SELECT tickets FROM project WHERE tenant = $1 AND id = $2", client.Key, client.Random.Next(Projects)));
+        client.NumberAsync("SELECT tickets FROM project WHERE tenant = $1 AND id = $2", client.Key, client.Random.Next(Projects)))
+    { InModel = ModelledWork.Read };
 
     /// <summary>One statement that reads and writes the rows of two tenants. Those are mostly on different replicasets.</summary>
     public static Workload Transfer { get; } = new(

@@ -1,3 +1,4 @@
+using Picodata.ClusterUnit.Scale;
 using static Picodata.Bench.TpccTables;
 
 namespace Picodata.Bench;
@@ -10,7 +11,7 @@ internal static class TpccTransactions
     /// <summary>A client begins with three transactions of each kind, so that it prepares its statements during the warm-up.</summary>
     private static readonly int[] FirstOfKinds = [0, 45, 88, 92, 96];
 
-    public static Workload Mix { get; } = new("TPC-C", RunAsync, Conditions);
+    public static Workload Mix { get; } = new("TPC-C", RunAsync, Conditions) { InModel = ModelledWork.TpcC };
 
     private static async Task RunAsync(Terminal client)
     {

@@ -28,7 +28,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
 
     public int Draws => given.Count;
 
-    public static void Create(Transaction setup)
+    public static void Create(Transaction setup, int cache = Cache)
     {
         foreach (uint id in (uint[])[Ordered, Cached])
         {
@@ -37,7 +37,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
             row.WriteUInt64(id);
             row.WriteUInt64(1);
             row.WriteString($"s{id}");
-            Array.ForEach([1, 1, long.MaxValue, 1, id == Cached ? Cache : 0], row.WriteInt64);
+            Array.ForEach([1, 1, long.MaxValue, 1, id == Cached ? cache : 0], row.WriteInt64);
             row.WriteBoolean(false);
             setup.BeginStatement();
             TestTables.Done(setup.Insert(SystemSpaces.Sequence, row.ToArray()));

@@ -1,9 +1,11 @@
 namespace Picodata.Harness.Scheduling;
 
 /// <summary>One wait of a thread for any of the runtime's wait handles.</summary>
-internal sealed class BlockedThread(Worker worker, nint[] handles)
+internal sealed class BlockedThread(Worker worker, nint[] handles, long begunAt)
 {
     public Worker Worker => worker;
+
+    public long BegunAt => begunAt;
 
     public nint[] Handles => handles;
 
@@ -27,30 +29,41 @@ internal sealed class BlockedThreads
     /// <summary>Returns false if the wait has ended before.</summary>
     public bool Remove(BlockedThread thread) => all.Remove(thread);
 
-    public void MoveSignalledTo(List<object> ready)
+    /// <param name="since">Threads whose wait began before this time are not polled.</param>
+    public void MoveSignalledTo(List<object> ready, long since)
     {
-        while (TakeSignal() is { } thread)
+        int first = all.FindLastIndex(thread => thread.BegunAt < since) + 1;
+        var polled = new List<BlockedThread>();
+        var handles = new List<nint>();
+        foreach (BlockedThread thread in all.GetRange(first, all.Count - first))
         {
+            if (handles.Count + thread.Handles.Length > HandlesInPoll)
+            {
+                Poll(polled, handles, ready);
+            }
+
+            polled.Add(thread);
+            handles.AddRange(thread.Handles);
+        }
+
+        Poll(polled, handles, ready);
+    }
+
+    /// <summary>Takes all signals of some threads, and empties both lists.</summary>
+    private void Poll(List<BlockedThread> polled, List<nint> handles, List<object> ready)
+    {
+        while (handles.Count > 0 && SchedulerContext.WaitUnscheduled([.. handles], 0) is not WaitHandle.WaitTimeout and var index)
+        {
+            nint signalled = handles[index];
+            BlockedThread thread = polled.Find(one => one.Handles.Contains(signalled))!;
+            thread.Result = Array.IndexOf(thread.Handles, signalled);
+            handles.RemoveRange(index - thread.Result, thread.Handles.Length);
+            polled.Remove(thread);
             all.Remove(thread);
             ready.Add(thread);
         }
-    }
 
-    private BlockedThread? TakeSignal()
-    {
-        var handles = new List<nint>(all.Count);
-        all.ForEach(thread => handles.AddRange(thread.Handles));
-        foreach (nint[] polled in handles.Chunk(HandlesInPoll))
-        {
-            int index = SchedulerContext.WaitUnscheduled(polled, 0);
-            if (index != WaitHandle.WaitTimeout)
-            {
-                BlockedThread first = all.Find(thread => thread.Handles.Contains(polled[index]))!;
-                first.Result = Array.IndexOf(first.Handles, polled[index]);
-                return first;
-            }
-        }
-
-        return null;
+        polled.Clear();
+        handles.Clear();
     }
 }

@@ -34,6 +34,8 @@ internal sealed class Scheduler
     private Worker? running;
     private Task? scenario;
     private Exception? failure;
+    private bool isSteady;
+    private long fullPollAt;
 
     public Scheduler(PoolQueue pool, int seed)
     {
@@ -72,6 +74,9 @@ internal sealed class Scheduler
         (failure is null ? scenario! : Task.FromException(failure)).GetAwaiter().GetResult();
     }
 
+    /// <summary>From now on steps take no time and are never put off, so only the scenario's own timers move the clock.</summary>
+    public void BeSteady() => (isSteady, Time.ReadingsInTick) = (true, 1000);
+
     /// <summary>Adds work. It may block, and so stands for a new thread too.</summary>
     public void Post(Action work)
     {
@@ -88,7 +93,7 @@ internal sealed class Scheduler
     public int Block(nint[] handles, TimeSpan limit)
     {
         RequireTurn();
-        var wait = new BlockedThread(running!, handles);
+        var wait = new BlockedThread(running!, handles, Time.Now);
         if (wait.TryEnd() || limit == TimeSpan.Zero)
         {
             return wait.Result;
@@ -205,9 +210,9 @@ internal sealed class Scheduler
             ready.Add(work);
         }
 
-        if (ready.Count == 0 || chance.Next(StepsForOnePoll) == 0)
+        if (ready.Count == 0 || (!isSteady && chance.Next(StepsForOnePoll) == 0))
         {
-            blocked.MoveSignalledTo(ready);
+            blocked.MoveSignalledTo(ready, OldestToPoll());
         }
 
         if (ready.Count == 0)
@@ -220,7 +225,7 @@ internal sealed class Scheduler
         object step = ready[chosen];
         ready[chosen] = ready[^1];
         ready.RemoveAt(ready.Count - 1);
-        if (chance.Next(StepsForOneStall) == 0)
+        if (!isSteady && chance.Next(StepsForOneStall) == 0)
         {
             Time.Schedule(Draw(longestStall), step);
             return null;
@@ -230,10 +235,22 @@ internal sealed class Scheduler
         return step;
     }
 
+    /// <summary>A steady run may have a thousand threads. Those that have waited for 10 ms are polled only once in a millisecond.</summary>
+    private long OldestToPoll()
+    {
+        if (isSteady && Time.NextAt < fullPollAt)
+        {
+            return Time.Now - (10 * TimeSpan.TicksPerMillisecond);
+        }
+
+        fullPollAt = Time.Now + TimeSpan.TicksPerMillisecond;
+        return 0;
+    }
+
     private void Count(object step)
     {
         const ulong Prime = 0x100000001B3;
-        Time.Advance(chance.NextInt64(longestStep));
+        Time.Advance(isSteady ? 0 : chance.NextInt64(longestStep));
         Steps++;
         Fingerprint = (((Fingerprint ^ (ulong)Time.Now) * Prime) ^ (ulong)ready.Count) * Prime;
         Trace?.WriteLine($"{Steps} at {new TimeSpan(Time.Now)}: {(step is Action action ? action.Method : step.GetType())}");

@@ -22,6 +22,9 @@ internal static class Surroundings
     /// <summary>Before each run of a simulation.</summary>
     public static void Simulate(Scheduler next, int seed) => (scheduler, Chance, Threads) = (next, new Random(~seed), new Scheduled(next));
 
+    /// <inheritdoc cref="Scheduler.BeSteady"/>
+    public static void BeSteady() => scheduler!.BeSteady();
+
     public static Task DelayAsync(double milliseconds, CancellationToken cancel = default) =>
         Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancel);
 
@@ -35,19 +38,20 @@ internal static class Surroundings
     public static ModelledDisk NewDisk(int seed = 0) => new(seed, Time);
 
     /// <summary>In a simulation the sync of a log takes time, so the power can fail between a write and its sync.</summary>
-    public static StorageEnvironment StorageOn(IFileSystem files) =>
-        new(scheduler is null ? files : new WatchedFileSystem(files) { Before = SlowDownSync })
+    /// <param name="sync">Blocks for that time. By default chance decides it.</param>
+    public static StorageEnvironment StorageOn(IFileSystem files, Action? sync = null) =>
+        new(scheduler is null ? files : new WatchedFileSystem(files) { Before = operation => SlowDownSync(operation, sync) })
         {
             Time = Time,
             Random = new Random(Chance.Next()),
             Threads = Threads,
         };
 
-    private static void SlowDownSync(DiskOperation operation)
+    private static void SlowDownSync(DiskOperation operation, Action? sync)
     {
         if (operation.Kind == DiskOperationKind.Sync && operation.Path.EndsWith(".xlog", StringComparison.Ordinal))
         {
-            scheduler!.Sleep(LongestSync);
+            (sync ?? (() => scheduler!.Sleep(LongestSync)))();
         }
     }
 

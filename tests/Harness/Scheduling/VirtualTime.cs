@@ -7,20 +7,25 @@ internal sealed class VirtualTime(Action requireTurn) : TimeProvider
     private static readonly DateTimeOffset Beginning = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly PriorityQueue<object, (long At, long Number)> later = new();
-    private long scheduled;
+    private long scheduled, readings;
 
     /// <summary>Ticks since the beginning of the run.</summary>
     public long Now { get; private set; }
+
+    /// <summary>The time of the earliest work.</summary>
+    public long NextAt => later.TryPeek(out _, out (long At, long) next) ? next.At : long.MaxValue;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    /// <summary>Each reading takes a tick, so a loop that waits for the clock ends.</summary>
+    /// <summary>So many readings of the clock take a tick, so that a loop which waits for it ends.</summary>
+    public int ReadingsInTick { get; set; } = 1;
+
     public override long GetTimestamp()
     {
         requireTurn();
-        return ++Now;
+        return ++readings % ReadingsInTick == 0 ? ++Now : Now;
     }
 
     public override DateTimeOffset GetUtcNow() => Beginning.AddTicks(GetTimestamp());
