@@ -52,7 +52,7 @@ internal sealed class ModelRun(string root)
             string name = $"{one.Work}{(one.Cache > 1 ? $", CACHE {one.Cache}," : "")} on {one.Replicasets}, "
                 + $"clients {(one.IsRouted ? "at owners" : "at random")}";
             string check = one.Cache == 1 && figures.TryGetValue((one.Work, one.Replicasets, one.IsRouted), out double measured)
-                ? $"{(one.Busiest / measured) - 1:+0%;-0%} against the measured {measured:F2}x"
+                ? $"{(int)Math.Round(100 * one.Busiest / measured) - 100:+0;-0;0}% against the measured {measured:F2}x"
                 : $"a speed of {Ratios.Note($"{name}, modelled speed", 1 / one.Busiest):F1}x";
             Console.WriteLine($"   {name,-46} busiest process {one.Busiest:F3}x (the home {one.Home:F3}x): {check}");
         }
