@@ -9,6 +9,8 @@ namespace Picodata.Sql;
 /// <summary>Builds the objects that hold the state of one session. <see cref="SessionParts"/> builds those that act on it.</summary>
 internal sealed class SessionCore
 {
+    private readonly RentedParts? rented;
+
     /// <param name="isRented">False for a client's own session.</param>
     public SessionCore(SqlEngine engine, SessionOptions options, UserEntry user, uint database, bool isRented = false)
     {
@@ -31,11 +33,7 @@ internal sealed class SessionCore
         };
         if (isRented)
         {
-            Refusal = new RoundRefusal(Evaluation);
-            Round = new RoundTransaction(engine.Database, Evaluation, Refusal);
-            Direct = new DirectAdmission(Evaluation, Round, Refusal);
-            Evaluation.SetFeature<ICarriedSession>(Carried = new CarriedSession(Settings, Refusal, (user.Id, database)));
-            Settings.BeforeSessionChange = Carried.Require;
+            rented = NewRentedParts((user.Id, database));
         }
 
         var memory = new StatementMemory(0, Share);
@@ -62,13 +60,13 @@ internal sealed class SessionCore
     public SqlEngine Engine { get; }
 
     /// <summary>Null in a client's own session, as are the next three.</summary>
-    public DirectAdmission? Direct { get; }
+    public DirectAdmission? Direct => rented?.Admission;
 
-    public RoundTransaction? Round { get; }
+    public RoundTransaction? Round => rented?.Round;
 
-    public RoundRefusal? Refusal { get; }
+    public RoundRefusal? Refusal => rented?.Refusal;
 
-    public CarriedSession? Carried { get; }
+    public CarriedSession? Carried => rented?.Carried;
 
     public MemoryShare Share { get; }
 
@@ -102,6 +100,16 @@ internal sealed class SessionCore
 
     public PendingChecks PendingChecks { get; } = new();
 
+    private RentedParts NewRentedParts((uint User, uint Database) login)
+    {
+        var refusal = new RoundRefusal(Evaluation);
+        var round = new RoundTransaction(Engine.Database, Evaluation, refusal);
+        var carried = new CarriedSession(Settings, refusal, login);
+        Evaluation.SetFeature<ICarriedSession>(carried);
+        Settings.BeforeSessionChange = carried.Require;
+        return new RentedParts(new DirectAdmission(Evaluation, round, refusal), round, refusal, carried);
+    }
+
     private SessionSettings NewSettings(bool isRented)
     {
         var settings = new SessionSettings();
@@ -130,4 +138,6 @@ internal sealed class SessionCore
             $"column \"{column.Name}\" of table \"{table.Name}\" is {NarrowIntegers.Wide(column.Type).DisplayName} from now on: a "
                 + $"value does not fit {column.Type.DisplayName}");
     }
+
+    private sealed record RentedParts(DirectAdmission Admission, RoundTransaction Round, RoundRefusal Refusal, CarriedSession Carried);
 }
