@@ -48,9 +48,24 @@ public sealed class ScenarioReplicationTests : IDisposable
         InstanceProcess third = await cluster.StartAsync("i3", tier);
         await ScenarioCluster.InSyncAsync(first, 3);
         await first.ScalarAsync("CREATE TABLE t (id INT PRIMARY KEY)");
-        third.Kill();
-        Task waiting = first.ScalarAsync("INSERT INTO t VALUES (1)");
-        await ScenarioCluster.UntilSaysAsync(first, "writes are refused: 2 in sync, `min_in_sync` is 3", "status");
+        await using NpgsqlConnection writer = await first.OpenAsync();
+        await using var insert = new NpgsqlCommand("INSERT INTO t VALUES (1)", writer);
+        Task waiting;
+        for (int attempt = 1; ; attempt++)
+        {
+            third.Kill();
+            waiting = insert.ExecuteNonQueryAsync();
+            await ScenarioCluster.UntilSaysAsync(first, "writes are refused: 2 in sync, `min_in_sync` is 3", "status");
+            if (attempt == 5 || waiting.Exception?.InnerException is not PostgresException { SqlState: "25006" })
+            {
+                break;
+            }
+
+            // The loss was noticed before the INSERT arrived, so that was refused too.
+            await third.StartAgainAsync();
+            await ScenarioCluster.InSyncAsync(first, 3);
+        }
+
         PostgresException refused = await Assert.ThrowsAsync<PostgresException>(() => first.ScalarAsync("INSERT INTO t VALUES (2)"));
         Assert.Equal(("25006", "bring a replica back, or lower the requirement: ALTER SYSTEM SET min_in_sync = 2"), (refused.SqlState, refused.Hint));
         Assert.False(waiting.IsCompleted);
