@@ -17,8 +17,8 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
     /// <summary>Functions with a path or a user of their own go to and fro, and their plans are to last.</summary>
     private readonly Dictionary<(string Text, uint Actor), CatalogState> views = [];
 
-    private (CatalogState? All, string Text, uint Actor) known;
-    private int knownSettings = -1;
+    private readonly SettingWatch ofPath = settings.Watch(Setting);
+    private (CatalogState? All, uint Actor) known;
     private CatalogState seen = null!;
 
     /// <summary>The names in a search path: quoted ones as they are, others in lower case. Null when it is no list.</summary>
@@ -59,7 +59,7 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
     /// <summary>The same object as long as the catalog, the setting and the user are the same.</summary>
     public CatalogState See(CatalogState all)
     {
-        if (ReferenceEquals(all, known.All) && knownSettings == settings.Version && settings.Identity!.ActorId == known.Actor)
+        if (ofPath.IsCurrent && ReferenceEquals(all, known.All) && settings.Identity!.ActorId == known.Actor)
         {
             return seen;
         }
@@ -71,7 +71,7 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
         }
 
         seen = views.GetValueOrDefault((text, actor)) ?? (views[(text, actor)] = all.Along(Resolve(all, text, actor)));
-        (known, knownSettings) = ((all, text, actor), settings.Version);
+        (known, ofPath.IsCurrent) = ((all, actor), true);
         return seen;
     }
 

@@ -11,8 +11,10 @@ namespace Picodata.Sql.Commands;
 /// </summary>
 internal sealed class StatementLimits(SessionSettings settings, ICommandTransaction transaction, bool isAdminSocket)
 {
-    /// <summary>The limits of statements without options, and what they were worked out from.</summary>
-    private (int Settings, CatalogState? Catalog, long Steps, MotionLimit Motion) usual;
+    private readonly SettingWatch ofLimits = settings.Watch(StatementOptions.OpcodeMax, StatementOptions.MotionRowMax);
+
+    /// <summary>The limits of statements without options, and the catalog that they were worked out from.</summary>
+    private (CatalogState? Catalog, long Steps, MotionLimit Motion) usual;
 
     public (long Max, bool IsWished) LimitOf(string name, Statement statement, Datum[] parameters)
     {
@@ -39,7 +41,7 @@ internal sealed class StatementLimits(SessionSettings settings, ICommandTransact
     public (long Steps, MotionLimit Motion) Of(CachedPlan plan, Datum[] parameters)
     {
         bool isUsual = plan.Statement.OptionClause.Count == 0;
-        if (isUsual && usual.Settings == settings.Version && ReferenceEquals(usual.Catalog, plan.Catalog))
+        if (isUsual && ofLimits.IsCurrent && ReferenceEquals(usual.Catalog, plan.Catalog))
         {
             return (usual.Steps, usual.Motion);
         }
@@ -48,7 +50,7 @@ internal sealed class StatementLimits(SessionSettings settings, ICommandTransact
         MotionLimit motion = MotionLimitOf(plan.Statement, parameters);
         if (isUsual)
         {
-            usual = (settings.Version, plan.Catalog, steps, motion);
+            (usual, ofLimits.IsCurrent) = ((plan.Catalog, steps, motion), true);
         }
 
         return (steps, motion);

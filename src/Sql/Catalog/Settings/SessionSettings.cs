@@ -16,6 +16,7 @@ internal sealed class SessionSettings
     private readonly Dictionary<string, string> values = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string> sessionDefaults = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Change> changes = [];
+    private readonly List<SettingWatch> watches = [];
 
     /// <summary>The reported settings that were touched, with the values that the client knows.</summary>
     private readonly Dictionary<string, string> toReport = new(StringComparer.OrdinalIgnoreCase);
@@ -38,10 +39,19 @@ internal sealed class SessionSettings
     public Action? BeforeSessionChange { get; set; }
 
     /// <summary>True while a reported setting has another value than the client knows.</summary>
-    public bool HasReports => toReport.Count > 0 && toReport.Any(known => Show(known.Key) != known.Value);
+    public bool HasReports => toReport.Count > 0 && Changed.Any();
+
+    private IEnumerable<string> Changed => toReport.Where(known => Show(known.Key) != known.Value).Select(known => known.Key);
 
     /// <summary>Position to come back to with <see cref="RollbackTo"/>.</summary>
     public int Mark => changes.Count;
+
+    /// <summary>Watches some settings for the life of the session.</summary>
+    public SettingWatch Watch(params string[] names)
+    {
+        watches.Add(new SettingWatch(names));
+        return watches[^1];
+    }
 
     /// <summary>Value as it is stored (numbers in the setting's unit); null when there is no such setting.</summary>
     public string? TryGet(string name) =>
@@ -257,8 +267,7 @@ internal sealed class SessionSettings
             return [];
         }
 
-        (string, string)[] reports =
-            [.. toReport.Keys.Order(StringComparer.Ordinal).Where(name => Show(name) != toReport[name]).Select(name => (name, Show(name)))];
+        (string, string)[] reports = [.. Changed.Order(StringComparer.Ordinal).Select(name => (name, Show(name)))];
         toReport.Clear();
         return reports;
     }
@@ -368,6 +377,11 @@ internal sealed class SessionSettings
     private void Apply(string name, string value)
     {
         Version++;
+        foreach (SettingWatch watch in watches)
+        {
+            watch.NoteChange(name);
+        }
+
         switch (name)
         {
             case "TimeZone":

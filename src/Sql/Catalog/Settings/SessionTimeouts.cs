@@ -3,19 +3,20 @@ namespace Picodata.Sql;
 /// <summary>The time limits among a session's settings. They are parsed again only after a change. Zero means no limit.</summary>
 internal sealed class SessionTimeouts(SessionSettings settings)
 {
-    private (int OfSettings, TimeSpan Limit) statement = (-1, default);
-    private (int OfSettings, TimeSpan Outside, TimeSpan InBlock) idle = (-1, default, default);
+    private readonly SettingWatch ofStatement = settings.Watch("statement_timeout");
+    private readonly SettingWatch ofIdle = settings.Watch("idle_session_timeout", "idle_in_transaction_session_timeout");
+    private (TimeSpan Outside, TimeSpan InBlock) idle;
 
     public TimeSpan Statement
     {
         get
         {
-            if (statement.OfSettings != settings.Version)
+            if (!ofStatement.IsCurrent)
             {
-                statement = (settings.Version, settings.GetTime("statement_timeout"));
+                (field, ofStatement.IsCurrent) = (settings.GetTime("statement_timeout"), true);
             }
 
-            return statement.Limit;
+            return field;
         }
     }
 
@@ -23,9 +24,10 @@ internal sealed class SessionTimeouts(SessionSettings settings)
 
     public TimeSpan Idle(bool inBlock)
     {
-        if (idle.OfSettings != settings.Version)
+        if (!ofIdle.IsCurrent)
         {
-            idle = (settings.Version, settings.GetTime("idle_session_timeout"), settings.GetTime("idle_in_transaction_session_timeout"));
+            idle = (settings.GetTime("idle_session_timeout"), settings.GetTime("idle_in_transaction_session_timeout"));
+            ofIdle.IsCurrent = true;
         }
 
         return inBlock ? idle.InBlock : idle.Outside;

@@ -12,7 +12,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 {
     public const string Authorization = "session_authorization", Role = "role", NoRole = "none";
 
-    private int settingsOfIds = -1;
+    private readonly SettingWatch ofIds = settings.Watch(Role, Authorization);
     private uint authorized;
     private uint acting;
     private UserCatalog? known;
@@ -25,7 +25,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
     public uint? Definer
     {
         get;
-        set => (field, settingsOfIds) = (value, value == field ? settingsOfIds : -1);
+        set => (field, ofIds.IsCurrent) = (value, value == field && ofIds.IsCurrent);
     }
 
     /// <summary>Id of whose rights count, whether or not it was dropped.</summary>
@@ -108,12 +108,12 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
     private void ReadSettings()
     {
-        if (settingsOfIds == settings.Version)
+        if (ofIds.IsCurrent)
         {
             return;
         }
 
-        settingsOfIds = settings.Version;
+        ofIds.IsCurrent = true;
         authorized = Id(Authorization) ?? login;
         uint role = Definer ?? Id(Role) ?? authorized;
         if (role != acting)

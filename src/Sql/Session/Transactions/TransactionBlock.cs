@@ -6,9 +6,12 @@ namespace Picodata.Sql;
 /// <param name="onlyReads">True when the session cannot write, whatever its settings say.</param>
 internal sealed class TransactionBlock(SessionSettings settings, bool onlyReads)
 {
+    private readonly SettingWatch ofDefaults =
+        settings.Watch("default_transaction_isolation", "default_transaction_read_only", "default_transaction_deferrable");
+
     private DbException? loss;
     private TransactionCharacteristics? modes;
-    private (int OfSettings, TransactionCharacteristics Modes) defaults = (-1, default);
+    private TransactionCharacteristics defaults;
 
     /// <summary>True after BEGIN.</summary>
     public bool IsOpen { get; set; }
@@ -43,13 +46,14 @@ internal sealed class TransactionBlock(SessionSettings settings, bool onlyReads)
 
     private TransactionCharacteristics DefaultModes()
     {
-        if (defaults.OfSettings != settings.Version)
+        if (!ofDefaults.IsCurrent)
         {
             string isolation = settings.Get("default_transaction_isolation");
             bool isReadOnly = onlyReads || settings.GetBool("default_transaction_read_only");
-            defaults = (settings.Version, new(isolation, isReadOnly, settings.GetBool("default_transaction_deferrable")));
+            defaults = new(isolation, isReadOnly, settings.GetBool("default_transaction_deferrable"));
+            ofDefaults.IsCurrent = true;
         }
 
-        return defaults.Modes;
+        return defaults;
     }
 }
