@@ -57,7 +57,7 @@ public sealed partial class Branch
 
     public ValueTask JoinAsync(Guid block, int statements)
     {
-        joined = (Direct is { } rows ? JoinedPart.TryJoin(rows, block, statements) : null) ?? throw Unavailable();
+        joined = (Direct is { } rows ? JoinedPart.TryJoin(rows, block, statements, transaction.KeepsView) : null) ?? throw Unavailable();
         transaction.Dispose();
         (transaction, firstSavepoints) = (joined.Transaction, [joined.Start]);
         return default;

@@ -25,7 +25,7 @@ public sealed partial class Branch
     public ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel)
     {
         held?.Dispose();
-        held = new PlaceCut(reign, cut, length);
+        held = new PlaceCut(reign, cut, length, Direct?.Lease);
         return held.AnswerHoldAsync(cancel);
     }
 

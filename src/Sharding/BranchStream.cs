@@ -215,7 +215,7 @@ internal sealed class BranchStream(
                 return new BranchReply(0, 0, 0, (await Hold(new MsgPackReader(body.Span)).ConfigureAwait(false)).Encode());
             case BranchCall.Open:
                 OpenAnswer opened = await Running.OpenCutAsync(OpenOrder.Decode(body.Span), ending.Token).ConfigureAwait(false);
-                return new BranchReply(opened.IsOpen ? 1 : 0, opened.HasDelayed ? 1 : 0, 0, default);
+                return new BranchReply(opened.IsOpen ? 1 : 0, (opened.HasDelayed ? 1 : 0) | (opened.HasClosed ? 2 : 0), 0, default);
             case BranchCall.Image:
                 long? activity = await Running.OpenImageAsync(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
                 return new BranchReply(activity is null ? 0 : 1, activity ?? 0, 0, default);

@@ -195,7 +195,7 @@ internal enum BranchCall : byte
     /// <summary>As <see cref="Statement"/>, then the number of a cut and microseconds. Gives a <see cref="HoldAnswer"/>. Since 0.3.0, as the next three.</summary>
     Hold = 60,
 
-    /// <summary>An <see cref="OpenOrder"/>. The answer's numbers are the fields of an <see cref="OpenAnswer"/>.</summary>
+    /// <summary>An <see cref="OpenOrder"/>. The answer has the fields of an <see cref="OpenAnswer"/>: the last two as bits of one number.</summary>
     Open = 61,
 
     /// <summary>As <see cref="View"/>, then the number of a cut, or 0. The answer's first number is 1 when there is a view.</summary>

@@ -139,6 +139,8 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     /// <inheritdoc cref="HomeDecider.Commits"/>
     internal CommitTurn Commits => deciding.Commits;
 
+    internal CutDesk Loans => deciding.Loans;
+
     internal IEnumerable<uint> SpreadSpaces => Volatile.Read(ref spread);
 
     internal LockHolders Locks { get; }

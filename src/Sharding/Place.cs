@@ -38,8 +38,8 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>The statement that runs here; 0 for none.</summary>
     public int Statement { get; private set; }
 
-    /// <summary>The running statement may read here.</summary>
-    public bool HasView { get; private set; }
+    /// <summary>The running statement may read here. It is set for a part of a direct block, which may keep its view.</summary>
+    public bool HasView { get; set; }
 
     /// <summary>A statement has read, locked or written here.</summary>
     public bool IsUsed { get; set; }
@@ -112,6 +112,17 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     {
         Begin(statement, hasView: true);
         return cut == NoCut.Gated ? AskAsync(branch => branch.BeginStatementAsync(opensView: true, cancel, scope)) : AskAsync(branch => branch.TryBeginStatementAsync(cut, scope, cancel));
+    }
+
+    /// <summary>Gives a new branch the view of a confirmed cut for its life. The branch is lost if it gets none.</summary>
+    public void OpenSnapshot(long cut)
+    {
+        HasView = true;
+        Send(async branch =>
+        {
+            if (!await branch.TryBeginStatementAsync(cut, default, CancellationToken.None).ConfigureAwait(false))
+                throw Owner.Away(owner.Name, null);
+        });
     }
 
     /// <summary>Begins a statement.</summary>

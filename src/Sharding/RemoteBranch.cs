@@ -63,7 +63,7 @@ internal sealed class RemoteBranch : IBranch
     {
         order.Write(link.Open(BranchCall.Open));
         BranchReply reply = await link.CallAsync(cancel).ConfigureAwait(false);
-        return new OpenAnswer(reply.First != 0, reply.Second != 0);
+        return new OpenAnswer(reply.First != 0, (reply.Second & 1) != 0, (reply.Second & 2) != 0);
     }
 
     public async ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel)

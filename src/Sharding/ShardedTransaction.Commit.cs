@@ -36,6 +36,7 @@ internal sealed partial class ShardedTransaction
         }
         finally
         {
+            EndLoan();
             locks.End();
             foreach (Place place in places.Values)
                 _ = place.RollbackAsync(); // what is not over yet

@@ -23,8 +23,7 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
     private CancellationToken cancel;
     private int statement;
     private bool isRunning;
-    private bool hasTriedLife;
-    private bool isLate;
+    private Life life;
     private bool isOver;
 
     /// <summary>What the running statement may read of a table.</summary>
@@ -32,7 +31,10 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
     /// <param name="Owners">Places with a view, the home among them when it has rows.</param>
     private sealed record Reach(ShardMap Map, HashSet<string> Owners);
 
-    public bool HasViewsForLife { get; private set; }
+    /// <summary>How far a transaction that keeps its views has come in opening them. A late one has a view at the home alone.</summary>
+    private enum Life { Untried, Tried, Open, Late }
+
+    public bool HasViewsForLife => life >= Life.Open;
 
     private bool IsForLife => isolation != IsolationLevel.ReadCommitted;
 
@@ -50,13 +52,14 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
         statement = ++lastStatement;
         isRunning = true;
         this.cancel = cancel;
+        ShardAccess[] reads = [.. accesses.Where(access => access.NeedsView)];
         if (IsForLife)
         {
             if (!HasViewsForLife)
                 await OpenForLifeAsync().ConfigureAwait(false);
+            Reaches(IsSerializable ? [] : reads);
             return;
         }
-        ShardAccess[] reads = [.. accesses.Where(access => access.NeedsView)];
         if (reads.Length == 0)
             return;
         ReadScope scope = ScopeOf(reads);
@@ -92,6 +95,7 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
         if (isOver)
             return;
         isOver = true;
+        EndLoan();
         locks.End();
         foreach (Place place in places.Values)
             _ = place.RollbackAsync();
@@ -165,15 +169,15 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
     /// <summary>REPEATABLE READ: views everywhere, of one moment, for the whole transaction.</summary>
     private async ValueTask OpenForLifeAsync()
     {
-        if (!hasTriedLife && home.HasView)
+        if (life == Life.Untried && home.HasView)
         {
-            (isLate, HasViewsForLife) = (true, true); // it can still read what was at home in that view
+            life = Life.Late; // it can still read what was at home in that view
             return;
         }
-        hasTriedLife = true;
+        life = Life.Tried;
         LeavePlaces(); // of an attempt that was cancelled
         await OpenTogetherAsync(() => coordinator.Maps.Owners(home)).ConfigureAwait(false);
-        HasViewsForLife = true;
+        life = Life.Open;
     }
 
     /// <summary>
@@ -215,6 +219,7 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
     /// <summary>Views for life are not opened twice in one branch.</summary>
     private void LeavePlaces()
     {
+        EndLoan();
         foreach (Place place in places.Values)
             _ = place.RollbackAsync();
         places.Clear();
@@ -274,9 +279,9 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
     private Place PlaceOf(string owner, bool needsView)
     {
         locks.StopWaiting();
-        if (IsForLife && !places.ContainsKey(owner))
+        if (IsForLife && snapshot is null && !places.ContainsKey(owner))
         {
-            throw isLate
+            throw life == Life.Late
                 ? new DbException(SqlStates.SerializationFailure, "the transaction took its snapshot before it first used a table that is sharded over several replicasets", hint: "run the transaction again")
                 : Owner.Away(owner, null);
         }
@@ -284,6 +289,8 @@ internal sealed partial class ShardedTransaction(ICoordinator coordinator, Trans
             throw Owner.Away(owner, null); // another view would be of another moment, and another transaction may have changed what this one had locked
         Place place = known is { IsLost: false } ? known : PlaceAsync(owner).AsTask().GetAwaiter().GetResult();
         place.IsUsed = true;
+        if (snapshot is { } cut && !place.HasView)
+            place.OpenSnapshot(cut);
         if (place.Statement != statement)
             Entered(place).BeginStatement(statement, IsForLife, cancel);
         return !needsView || place.HasView ? place

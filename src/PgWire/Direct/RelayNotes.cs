@@ -7,9 +7,10 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings and savepoints, 1 for a failed block, prepared statements in the form of <see cref="SessionNotes"/>, their descriptions,
-/// the last text, and the settings (empty for none) and discards of a <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has
-/// none of these. The other fields of <see cref="BlockState"/> follow when a block is handed over.
+/// settings and savepoints, 1 for a failed block, its isolation level and its snapshot (empty names for none), prepared statements in the
+/// form of <see cref="SessionNotes"/>, their descriptions, the last text, and the settings (empty for none) and discards of a
+/// <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has none of these. The other fields of <see cref="BlockState"/> follow
+/// when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
@@ -49,6 +50,9 @@ internal static class RelayNotes
             WriteList(writer, savepoint.Parts, part => Write(writer, part));
         });
         writer.Byte((byte)(block is { IsFailed: true } ? 1 : 0));
+        writer.CString(block?.Isolation ?? "");
+        writer.CString(block?.Snapshot?.Keeper ?? "");
+        writer.Int64(block?.Snapshot?.Cut ?? 0);
         WriteStatements(writer, news.Statements);
         writer.CString(news.LastText);
         SessionNotes.WriteBytes(writer, news.Change?.Settings ?? []);
@@ -82,12 +86,19 @@ internal static class RelayNotes
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart)));
-        bool isFailed = message.Byte() != 0;
+        (bool isFailed, string isolation) = (message.Byte() != 0, message.CString());
+        var snapshot = new BlockSnapshot(message.CString(), message.Int64());
         List<(string, UntoldStatement)> statements = ReadStatements(ref message);
         string lastText = message.CString();
         var change = new SessionChange(SessionNotes.ReadBytes(ref message), [], (Discards)message.Byte());
-        BlockState? block = message.IsAtEnd ? null
-            : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints, IsFailed = isFailed };
+        BlockState? block = message.IsAtEnd ? null : ReadBlock(ref message) with
+        {
+            Settings = settings,
+            Savepoints = savepoints,
+            IsFailed = isFailed,
+            Isolation = isolation.Length > 0 ? isolation : null,
+            Snapshot = snapshot.Keeper.Length > 0 ? snapshot : null,
+        };
         var news = new SessionNews(taken, pending, attempt, block)
         {
             Statements = statements,

@@ -1,14 +1,16 @@
+using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
-/// <summary>A confirmed cut that the home has lent to an owner, until its last reader has its views. Thread-safe.</summary>
+/// <summary>A confirmed cut that the home has lent to an owner, until its last reader is done with it. Thread-safe.</summary>
 internal sealed class BorrowedCut
 {
     private readonly PartWire wire;
     private readonly long loan;
     private readonly long number;
     private readonly IReadOnlyList<string> unheardDeciders;
+    private readonly bool hasClosed;
     private int readers;
 
     /// <param name="answer">To <see cref="PartCall.LendCut"/>.</param>
@@ -17,19 +19,21 @@ internal sealed class BorrowedCut
     {
         var fields = new MsgPackReader(answer);
         fields.ReadArrayHead();
-        (loan, number, unheardDeciders) = (fields.ReadInt64(), fields.ReadInt64(), fields.ReadTexts());
+        (loan, number, unheardDeciders, hasClosed) = (fields.ReadInt64(), fields.ReadInt64(), fields.ReadTexts(), fields.ReadBoolean());
         (this.wire, this.readers) = (wire, readers);
     }
 
     public IMoment Share() => new Use(this);
 
-    private void Leave()
+    private async Task LeaveAsync()
     {
         if (Interlocked.Decrement(ref readers) == 0)
         {
+            // A block ends in the turn of direct commits.
+            await PoolThread.Anew;
             MsgPackWriter arguments = PartWire.Begin(PartCall.ReturnCut, 1);
             arguments.WriteInt64(loan);
-            _ = wire.CallAsync(PartNote.Home, arguments).AsTask();
+            await wire.CallAsync(PartNote.Home, arguments).ConfigureAwait(false);
         }
     }
 
@@ -43,6 +47,8 @@ internal sealed class BorrowedCut
 
         public IReadOnlyCollection<string> UnheardDeciders => cut.unheardDeciders;
 
+        public bool HasClosed => cut.hasClosed;
+
         public Task? ObstacleAt(Owner owner) => null;
 
         public ValueTask<bool> ConfirmAsync(IReadOnlyList<Place> places, IReadOnlyList<Task> calls, CancellationToken cancel) => new(true);
@@ -52,7 +58,7 @@ internal sealed class BorrowedCut
             if (!isOver)
             {
                 isOver = true;
-                cut.Leave();
+                _ = cut.LeaveAsync();
             }
         }
     }

@@ -7,7 +7,8 @@ namespace Picodata.Sharding;
 /// Asks the home's <see cref="CutDesk"/> for cuts, one at a time. Each serves all of an owner's readers that were waiting before the
 /// request was sent. So the home's cost for each reader falls as the load rises. Thread-safe.
 /// </summary>
-internal sealed class CutBorrower(PartWire wire)
+/// <param name="life">The home ends a cut that is not returned within this time.</param>
+internal sealed class CutBorrower(PartWire wire, TimeSpan life)
 {
     private readonly CutQueue queue = new();
 
@@ -22,9 +23,10 @@ internal sealed class CutBorrower(PartWire wire)
         do
         {
             readers = queue.Take();
-            MsgPackWriter arguments = PartWire.Begin(PartCall.LendCut, 2);
+            MsgPackWriter arguments = PartWire.Begin(PartCall.LendCut, 3);
             arguments.WriteTexts([.. readers.SelectMany(reader => reader.Owners).Distinct()]);
             arguments.WriteTexts([.. readers.SelectMany(reader => reader.Deciders).Distinct()]);
+            arguments.WriteInt64((long)life.TotalMicroseconds);
             BorrowedCut? cut = await wire.CallAsync(PartNote.Home, arguments).ConfigureAwait(false) is { } answer
                 ? new BorrowedCut(wire, answer.Span, readers.Count)
                 : null;

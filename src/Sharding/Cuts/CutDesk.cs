@@ -6,16 +6,17 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>Lends the home's cuts to the owners that coordinate statements (docs/internals/cuts.md). Thread-safe.</summary>
-internal sealed class CutDesk(Coordinator coordinator, ReignWork work)
+/// <param name="firstLoan">Far from the numbers of other reigns, whose loans may still be returned.</param>
+internal sealed class CutDesk(Coordinator coordinator, ReignWork work, long firstLoan)
 {
-    /// <summary>A cut that is not returned ends after this time.</summary>
-    private static readonly TimeSpan LongestLoan = TimeSpan.FromSeconds(1);
+    private readonly ConcurrentDictionary<long, CutLoan> loans = new();
+    private long lastLoan = firstLoan;
 
-    private readonly ConcurrentDictionary<long, TaskCompletionSource> loans = new();
-    private long lastLoan;
+    public bool IsEmpty => loans.IsEmpty;
 
     /// <summary>Answers <see cref="PartCall.LendCut"/>. 08006 when one of the owners is not in the cut.</summary>
-    public async Task<ReadOnlyMemory<byte>> LendAsync(IReadOnlyList<string> owners, IReadOnlyList<string> deciders)
+    /// <param name="life">A cut that is not returned ends after this time.</param>
+    public async Task<ReadOnlyMemory<byte>> LendAsync(IReadOnlyList<string> owners, IReadOnlyList<string> deciders, TimeSpan life)
     {
         while (true)
         {
@@ -32,7 +33,7 @@ internal sealed class CutDesk(Coordinator coordinator, ReignWork work)
                 if (isWhole)
                 {
                     (IMoment lent, moment) = (moment, null);
-                    return Lend(lent);
+                    return Lend(lent, life);
                 }
             }
             finally
@@ -43,7 +44,10 @@ internal sealed class CutDesk(Coordinator coordinator, ReignWork work)
     }
 
     /// <summary>Answers <see cref="PartCall.ReturnCut"/>. Returns false when the loan has ended before.</summary>
-    public bool Return(long loan) => loans.GetValueOrDefault(loan)?.TrySetResult() == true;
+    public bool Return(long loan) => loans.GetValueOrDefault(loan)?.Returned.TrySetResult() == true;
+
+    /// <summary>Keeps a lent cut open until the result is disposed of. Returns null when it has ended.</summary>
+    public CutLoan? Keep(long cut) => loans.Select(loan => loan.Value).FirstOrDefault(loan => loan.Moment.Cut == cut && loan.TryKeep());
 
     private void RequireAll(IReadOnlyList<string> owners, Func<Owner, bool> isThere)
     {
@@ -53,29 +57,30 @@ internal sealed class CutDesk(Coordinator coordinator, ReignWork work)
         }
     }
 
-    private ReadOnlyMemory<byte> Lend(IMoment moment)
+    private ReadOnlyMemory<byte> Lend(IMoment moment, TimeSpan life)
     {
         long loan = Interlocked.Increment(ref lastLoan);
         var answer = new MsgPackWriter(32);
-        answer.WriteArrayHead(3);
+        answer.WriteArrayHead(4);
         answer.WriteInt64(loan);
         answer.WriteInt64(moment.Cut);
         answer.WriteTexts([.. moment.UnheardDeciders]);
+        answer.WriteBoolean(moment.HasClosed);
 
         // The reign waits for its loans. If it is ending, no loan begins.
-        Task returned = (loans[loan] = new TaskCompletionSource()).Task;
-        if (work.RunAsync(() => EndAsync(loan, returned, moment)).IsCanceled)
+        CutLoan lent = loans[loan] = new CutLoan(moment);
+        if (work.RunAsync(() => EndAsync(loan, lent, life)).IsCanceled)
         {
-            moment.Dispose();
+            lent.Dispose();
         }
 
         return answer.WrittenMemory;
     }
 
-    private async Task EndAsync(long loan, Task returned, IMoment moment)
+    private async Task EndAsync(long number, CutLoan loan, TimeSpan life)
     {
-        await returned.WaitAsync(LongestLoan, coordinator.Time, work.Life).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        loans.TryRemove(loan, out _);
-        moment.Dispose();
+        await loan.Returned.Task.WaitAsync(life, coordinator.Time, work.Life).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        loans.TryRemove(number, out _);
+        loan.Dispose();
     }
 }

@@ -62,4 +62,5 @@ public sealed record OpenOrder(ViewUses Uses, long? HomeLsn, IReadOnlyList<Guid>
 /// <summary>A place's answer to OPEN.</summary>
 /// <param name="IsOpen">False when its hold had ended. Then the whole cut is void.</param>
 /// <param name="HasDelayed">A commit has waited for the hold.</param>
-public readonly record struct OpenAnswer(bool IsOpen, bool HasDelayed);
+/// <param name="HasClosed">Some buckets cannot be read in its view.</param>
+public readonly record struct OpenAnswer(bool IsOpen, bool HasDelayed, bool HasClosed);

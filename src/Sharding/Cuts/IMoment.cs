@@ -26,6 +26,9 @@ internal interface IMoment : IDisposable
     /// <summary>Replicasets that are not in the cut, and decide parts at those that are.</summary>
     IReadOnlyCollection<string> UnheardDeciders { get; }
 
+    /// <summary>After the confirmation: true when some buckets cannot be read in it.</summary>
+    bool HasClosed => false;
+
     /// <summary>Null if the owner has a view of this moment. Otherwise the reader waits for this before it tries again.</summary>
     Task? ObstacleAt(Owner owner);
 

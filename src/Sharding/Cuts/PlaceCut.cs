@@ -13,13 +13,18 @@ internal sealed class PlaceCut : IDisposable
     private readonly OwnerReign reign;
     private readonly long number;
     private readonly CommitTurn.Hold hold;
+    private readonly HeldLease? lease;
+    private readonly LeaseView? atHold;
     private SharedView? view;
+    private CutLease? around;
 
     /// <summary>The parts that the view may lack although they are committed. Their buckets cannot be read in it.</summary>
     private List<PreparedPart> closed = [];
 
-    public PlaceCut(OwnerReign reign, long number, TimeSpan length)
+    /// <param name="lease">Null without leases.</param>
+    public PlaceCut(OwnerReign reign, long number, TimeSpan length, HeldLease? lease)
     {
+        (this.lease, atHold) = (lease, lease?.Now);
         (this.reign, this.number, hold) = (reign, number, reign.Commits.Begin(length));
         reign.Cuts[number] = this;
     }
@@ -44,12 +49,12 @@ internal sealed class PlaceCut : IDisposable
 #endif
             lock (gate)
             {
-                (view, closed) = (opened, doubtful);
+                (view, closed, around) = (opened, doubtful, lease is null ? null : new CutLease(number, atHold!, lease.Now));
             }
 
             // A primary that has lost its lease may lack a decision of its successor.
             await reign.WaitUndeposedAsync(cancel).ConfigureAwait(false);
-            return new OpenAnswer(isOpen, hold.Waiters > 0);
+            return new OpenAnswer(isOpen, hold.Waiters > 0, HasClosed: doubtful.Count > 0);
         }
         finally
         {
@@ -77,6 +82,23 @@ internal sealed class PlaceCut : IDisposable
 
         await reign.Questions.CatchUpAsync(obstacles, cancel).ConfigureAwait(false);
         return false;
+    }
+
+    /// <summary>
+    /// Gives a transaction the view of a confirmed cut. Returns null when the cut has ended, or some buckets are closed in it.
+    /// </summary>
+    public CutLease? TryGive(Transaction transaction)
+    {
+        lock (gate)
+        {
+            if (view is null || closed.Count > 0)
+            {
+                return null;
+            }
+
+            transaction.RenewView(view);
+            return around;
+        }
     }
 
     public void Dispose()

@@ -30,6 +30,7 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
     private readonly HashSet<string> unheardDeciders = [];
     private Dictionary<string, HoldAnswer> held = [];
     private HomeMoment? home;
+    private bool hasClosed;
 
     /// <summary>The readers, and one for <see cref="RunAsync"/>.</summary>
     private int users = 1;
@@ -49,7 +50,7 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
 
             Dictionary<string, Place> places = await HearAsync(branches).ConfigureAwait(false);
             hold = coordinator.Commits.Begin(length);
-            (bool isWhole, bool hasDelayed) = await hold.Quiet.Task.WaitAsync(life).ConfigureAwait(false)
+            (bool isWhole, bool hasDelayed, hasClosed) = await hold.Quiet.Task.WaitAsync(life).ConfigureAwait(false)
                 ? await HoldAndOpenAsync(places, uses, publish).ConfigureAwait(false)
                 : default;
             isWhole &= coordinator.Commits.Release(hold);
@@ -118,7 +119,8 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
         publish();
         Dictionary<string, OpenAnswer> answers = await HearAsync(calls).ConfigureAwait(false);
         return new OpenAnswer(
-            answers.Count == calls.Count && answers.Values.All(answer => answer.IsOpen), answers.Values.Any(answer => answer.HasDelayed));
+            answers.Count == calls.Count && answers.Values.All(answer => answer.IsOpen), answers.Values.Any(answer => answer.HasDelayed),
+            answers.Values.Any(answer => answer.HasClosed));
     }
 
     /// <summary>Returns the answers that come in time, and leaves out the other replicasets.</summary>
@@ -167,6 +169,8 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
         public long Cut => cut.Number;
 
         public IReadOnlyCollection<string> UnheardDeciders => cut.unheardDeciders;
+
+        public bool HasClosed => cut.hasClosed;
 
         public Task? ObstacleAt(Owner owner) =>
             cut.leftOut.GetValueOrDefault(owner.Name) ?? (cut.held.ContainsKey(owner.Name) ? null : Task.CompletedTask);

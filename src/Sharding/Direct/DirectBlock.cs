@@ -16,6 +16,9 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     /// <summary>What its statements have run under; null before the first one.</summary>
     private object? lease;
 
+    /// <summary>The cut that this part keeps open for its block, and a timestamp of before the loan.</summary>
+    private (IMoment Cut, long Since)? snapshot;
+
     private int checkedWrites;
     private bool isEntered = true;
     private bool isOver;
@@ -49,6 +52,9 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     /// <summary>Its end takes the turn of direct commits, so a large one would hold up all others.</summary>
     public bool IsLarge => Statements + marks[^1].Changes() > Branch.LargeWrites;
 
+    /// <summary>The home has to adopt the block well before the loan ends.</summary>
+    public bool HasOldSnapshot => snapshot is var (_, since) && owner.Reign.Time.GetElapsedTime(since) > owner.Others.SnapshotLife / 2;
+
     public bool IsLost => lost.IsCancellationRequested;
 
     private Lock Turn => owner.Reign.Commits.Turn;
@@ -60,6 +66,21 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
         known = PlantedBugs.IgnoresMissedRollback ? Math.Max(known, Statements) : known;
 #endif
         return !isEntered && known == Statements && IsAlive && (isEntered = true);
+    }
+
+    public async ValueTask<long?> BorrowSnapshotAsync(IDirectTicket ticket, CancellationToken cancel)
+    {
+        long since = owner.Reign.Time.GetTimestamp();
+        if (await ((DirectTicket)ticket).BorrowSnapshotAsync(cancel).ConfigureAwait(false) is not { } cut)
+        {
+            return null;
+        }
+
+        snapshot = (cut, since);
+        marks.Add(marks[0]);
+
+        // The block may come to closed buckets later, when it can no longer take another cut.
+        return !cut.HasClosed && ticket.TryUseSnapshot(cut.Cut, transaction) ? cut.Cut : null;
     }
 
     public ValueTask<bool> TryKeepAsync(IDirectTicket ticket) =>
@@ -137,6 +158,9 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
         {
             isOver = true;
             owner.Reign.Blocks.Remove(this);
+
+            // A block can outlive a part that has only read. If that has lost its lease or its stream, the loan is left to run out.
+            (lease is null || (owner.Lease.Holds(lease) && !IsLost) ? snapshot?.Cut : null)?.Dispose();
             if (isEntered)
             {
                 // It may be adopted, or wait for its decider. Neither must hold up the home's claims.

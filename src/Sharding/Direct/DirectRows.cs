@@ -19,6 +19,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     private readonly WatchedBlocks watched;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
     private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
+    private volatile Tuple<LeasePeriod, string[]>? owners;
 
     public DirectRows(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
     {
@@ -43,11 +44,12 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public IDirectTicket Begin() => new DirectTicket(this, Lease.Now, Reign.Buckets.Now);
 
-    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost)
+    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView = false)
     {
         if (statements == 0)
         {
-            Transaction transaction = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            IsolationLevel isolation = keepsView ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
+            Transaction transaction = Reign.Database.BeginTransaction(isolation, readOnly: false);
             return new DirectBlock(this, id, transaction, lost) { HeardAt = Reign.Time.GetTimestamp() };
         }
 
@@ -101,6 +103,20 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
         using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         return (maps[spaceId] = (period, Others.Maps.Find(look, spaceId))).Map;
+    }
+
+    /// <summary>This replicaset, and all others but the home that have buckets.</summary>
+    public string[] OwnersIn(LeasePeriod period)
+    {
+        if (owners is var (of, known) && of == period)
+        {
+            return known;
+        }
+
+        using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        string[] all = [.. Others.Maps.Owners(look).Where(name => !Others.IsHome(name)).Union([Replicaset])];
+        owners = Tuple.Create(period, all);
+        return all;
     }
 
     public async ValueTask DisposeAsync()

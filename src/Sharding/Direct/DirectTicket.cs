@@ -32,6 +32,9 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// <summary>Null until the statement needs more than the rows that this ticket admits.</summary>
     public CoordinatedStatement? Coordinated { get; private set; }
 
+    /// <summary>Null unless the statement reads the snapshot of a block.</summary>
+    public CutLease? Snapshot { get; private set; }
+
     /// <summary>The statement may have locked rows in the copy of a global table.</summary>
     public bool LocksCopies { get; private set; }
 
@@ -49,10 +52,26 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 #if PLANTED_BUGS
         !PlantedBugs.MissesMoveElsewhere &&
 #endif
-        Coordinated is not null && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
+        (Coordinated is not null || Snapshot is not null) && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
 
     public IShardedTransaction Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) =>
         (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;
+
+    /// <summary>Returns null when the home gives no cut of all replicasets that have buckets.</summary>
+    public Task<IMoment?> BorrowSnapshotAsync(CancellationToken cancel) =>
+        period is null ? Task.FromResult<IMoment?>(null) : rows.Others.Snapshots.BorrowAsync(rows.OwnersIn(period), [], cancel);
+
+    public bool TryUseSnapshot(long cut, Transaction local)
+    {
+        Snapshot = Reign.Cuts.GetValueOrDefault(cut)?.TryGive(local);
+#if PLANTED_BUGS
+        if (PlantedBugs.ReadsSnapshotByNewMap)
+        {
+            return Snapshot is not null;
+        }
+#endif
+        return period is not null && Snapshot?.AtHold.Period == period;
+    }
 
     public bool IsHere(SpreadTable table, int bucket) => IsHere(table.SpaceId, bucket);
 
@@ -75,7 +94,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public bool HasCopy(uint spaceId, bool locksKeys)
     {
         LocksCopies |= locksKeys;
-        if (!locksKeys && readCopies?.Contains(spaceId) != true)
+        if (!locksKeys && Snapshot is null && readCopies?.Contains(spaceId) != true)
         {
             (readCopies ??= []).Add(spaceId);
         }
@@ -86,7 +105,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
             return period is not null;
         }
 #endif
-        return period is not null && view.Allows(spaceId, locksKeys);
+        return period is not null && view.Allows(spaceId, locksKeys) && Snapshot?.HasCopy(spaceId) != false;
     }
 
     public Task? WaitForChanges(uint[] spaces) => IsAnnounced(view, spaces) ? WaitForChangesAsync(spaces) : null;

@@ -51,8 +51,8 @@ internal sealed class WatchedBlocks(OwnerReign reign, TimeSpan failoverTime, Fun
         {
             // After the end of the reign no block is alive, and the database may be closed.
             HashSet<Transaction>? blockers = null;
-            bool NeedsHome(DirectBlock block) =>
-                !block.IsAlive || block.IsLarge || !hasTime() || (blockers ??= reign.Database.Blockers()).Contains(block.Transaction);
+            bool NeedsHome(DirectBlock block) => !block.IsAlive || block.IsLarge || block.HasOldSnapshot || !hasTime()
+                || (blockers ??= reign.Database.Blockers()).Contains(block.Transaction);
 
             watched.RemoveAll(one => NeedsHome(one.Block) ? one.MayStay.TrySetResult(false)
                 : reign.Time.GetElapsedTime(one.Block.HeardAt) >= failoverTime && one.MayStay.TrySetResult(true));

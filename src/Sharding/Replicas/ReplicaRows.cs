@@ -25,7 +25,7 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
     public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId) => default;
 
-    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost) => null;
+    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView) => null;
 
     public ValueTask DisposeAsync() => new(work.EndAsync());
 

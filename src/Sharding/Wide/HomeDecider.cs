@@ -22,7 +22,8 @@ internal sealed class HomeDecider : IAsyncDisposable
             AreAllUpgraded = () => coordinator.Gate.IsUpgraded,
         };
         Decider = new Decider(Decisions, wire, Work, TellAsync);
-        Desk = new PartDesk(Work, Decider, owner: null, new CutDesk(coordinator, Work));
+        Loans = new CutDesk(coordinator, Work, environment.Random.NextInt64(long.MaxValue / 2));
+        Desk = new PartDesk(Work, Decider, owner: null, Loans);
     }
 
     public ReignWork Work { get; } = new();
@@ -35,6 +36,8 @@ internal sealed class HomeDecider : IAsyncDisposable
     public Decider Decider { get; }
 
     public PartDesk Desk { get; }
+
+    public CutDesk Loans { get; }
 
     public async ValueTask DisposeAsync()
     {

@@ -43,7 +43,8 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
             PartCall.Ask => AnswerOf(decider.AnswerAsync(PartWire.ReadQuestion(ref arguments))),
             PartCall.Doubts => TellDoubtsAsync(arguments.ReadString()),
             PartCall.Settle => AnswerOf(Reign.Parts.SettleAsync(new Guid(arguments.ReadBinary()), arguments.ReadBoolean())),
-            PartCall.LendCut => Cuts.LendAsync(arguments.ReadTexts(), arguments.ReadTexts()),
+            PartCall.LendCut => Cuts.LendAsync(
+                arguments.ReadTexts(), arguments.ReadTexts(), TimeSpan.FromMicroseconds(arguments.ReadInt64())),
             PartCall.ReturnCut => AnswerOf(Task.FromResult(Cuts.Return(arguments.ReadInt64()))),
             _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not supported by this instance"),
         };

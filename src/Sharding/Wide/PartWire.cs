@@ -36,8 +36,8 @@ internal enum PartCall
     Settle = 6,
 
     /// <summary>
-    /// To the home, since 0.3.0: the replicasets of a cut, and deciders that it should include. The answer is an array: the number of
-    /// the loan, that of the cut, and the deciders that the cut lacks.
+    /// To the home, since 0.3.0: the replicasets of a cut, deciders that it should include, and the loan's longest life in microseconds.
+    /// The answer is an array: the number of the loan, that of the cut, the deciders that the cut lacks, and whether it has closed buckets.
     /// </summary>
     LendCut = 7,
 

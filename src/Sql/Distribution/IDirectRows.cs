@@ -20,7 +20,8 @@ public interface IDirectRows
     /// <summary>A block for its next step; null when it is lost, or has run another number of statements.</summary>
     /// <param name="statements">Those that its client knows of; 0 begins it.</param>
     /// <param name="lost">Cancelled when nothing more can come from its client: it is rolled back soon.</param>
-    IDirectBlock? Enter(Guid id, int statements, CancellationToken lost);
+    /// <param name="keepsView">True for REPEATABLE READ. It counts only for a block that begins.</param>
+    IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView = false);
 
     /// <summary>Rolls a block back to its first statements; with none it is over. Does nothing to one that is lost or in a step.</summary>
     void TakeBack(Guid id, int statements, int kept)
@@ -29,7 +30,7 @@ public interface IDirectRows
 
     /// <summary>
     /// Keeps a block alive for a client that has not ended it yet. Returns true after about a second. Returns false as soon as the
-    /// block is over, or needs the home: another transaction waits for it, it is large, or the lease is about to run out.
+    /// block is over, or needs the home: another transaction waits for it, it is large, or its snapshot or the lease is about to run out.
     /// </summary>
     Task<bool> WatchAsync(Guid id) => Task.FromResult(false);
 
@@ -44,6 +45,12 @@ public interface IDirectBlock : IDisposable
 
     /// <summary>The statements that were kept have written or locked rows.</summary>
     bool HasWritten { get; }
+
+    /// <summary>
+    /// Borrows a cut of all owners for a REPEATABLE READ block that has just begun, until this part ends. That counts as the part's first
+    /// statement. Returns the number of the cut; null when the home gives none.
+    /// </summary>
+    ValueTask<long?> BorrowSnapshotAsync(IDirectTicket ticket, CancellationToken cancel);
 
     /// <summary>Call this after a statement. False when a ticket has not held at some owner: take it back, and show nothing.</summary>
     ValueTask<bool> TryKeepAsync(IDirectTicket ticket);
@@ -86,6 +93,12 @@ public interface IDirectTicket
     /// <param name="block">Names the parts at other owners. It is new for a statement that is a transaction by itself.</param>
     /// <param name="known">The block's parts as its client knows them.</param>
     IShardedTransaction? Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) => null;
+
+    /// <summary>
+    /// Makes the statement read the snapshot of its block. Call this before it uses the part's transaction. False when the cut is not
+    /// open here, or definitions or maps may have changed since.
+    /// </summary>
+    bool TryUseSnapshot(long cut, Transaction local) => false;
 
     /// <summary>True when the statement may lock rows of a bucket here.</summary>
     bool IsHere(SpreadTable table, int bucket) => false;

@@ -230,6 +230,9 @@ public interface IShardedTransaction : IDisposable
     /// </summary>
     Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel);
 
+    /// <summary>Takes a direct block's cut as the snapshot, before the block's parts are adopted. False when it has ended.</summary>
+    bool TryAdoptSnapshot(long cut) => false;
+
     /// <summary>
     /// Makes a direct block this transaction's part at its owner, before anything else. Waits for no lock.
     /// 40001 when the owner has lost the block, 08006 when it is away; then this is to be rolled back.

@@ -118,7 +118,8 @@ internal sealed class SessionTransaction(
     /// <summary>Opens a block that was begun at another instance.</summary>
     public void OpenBlock(BlockState begun)
     {
-        (block.Modes, block.IsOpen) = (Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly }, true);
+        block.Modes = Modes with { IsolationName = begun.Isolation ?? Modes.IsolationName, IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
+        block.IsOpen = true;
         evaluation.TransactionTimestamp = begun.Timestamp;
     }
 
@@ -138,7 +139,7 @@ internal sealed class SessionTransaction(
 
         answers.Begin();
         Number++;
-        Storage = round?.Open(InBlock, IsReadOnly) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
+        Storage = round?.Open(InBlock, Modes) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
         Storage.IsDeferrable = Modes.IsDeferrable;
         return Storage;
     }
@@ -457,7 +458,7 @@ internal sealed class SessionTransaction(
     {
         if (IsDirect)
         {
-            RollbackRound([]);
+            RollbackRound(null);
         }
         else if (Storage is { } ending)
         {
@@ -493,6 +494,11 @@ internal sealed class SessionTransaction(
         block.KeepLoss(reason);
     }
 
+    /// <summary>True when a rented session cannot change to these modes, because a direct block could not carry that.</summary>
+    public bool NeedsHomeFor(TransactionCharacteristics next) => round is not null
+        && (!round.IsUnused || savepoints.Count > 0 || next.Isolation == IsolationLevel.Serializable
+            || next.IsDeferrable != Modes.IsDeferrable);
+
     /// <summary>True when an error ends a rented session's round, so that the home repeats it.</summary>
     public bool LeavesToHome(Exception error) => round?.MayAnswerWith(error) == false;
 
@@ -514,11 +520,11 @@ internal sealed class SessionTransaction(
     }
 
     /// <inheritdoc cref="RoundTransaction.RollbackTo"/>
-    private void RollbackRound(IReadOnlyList<BlockPart> parts)
+    private void RollbackRound(IReadOnlyList<BlockPart>? savepoint)
     {
         RollbackStatement();
         (Storage, Elsewhere) = (null, null);
-        round!.RollbackTo(parts);
+        round!.RollbackTo(savepoint);
     }
 
     private void Leave()

@@ -28,6 +28,7 @@ internal static class Leftovers
         bank.Places.SelectMany(place => In(place.Value.Database).Select(what => $"{what} at {place.Key}"))
             .Concat(In(bank.Home).Select(what => $"{what} at the home"))
             .Concat(bank.Coordinator.Leases.Book.HasClaims ? ["a claim"] : [])
+            .Concat(bank.Coordinator.Loans.IsEmpty ? [] : ["a lent cut"])
             .Concat(bank.Coordinator.Locks.IsEmpty ? [] : ["a ticket"]);
 
     private static IEnumerable<string> In(Database database)

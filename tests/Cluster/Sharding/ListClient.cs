@@ -117,7 +117,7 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
         reads.Clear();
         appends.Clear();
         home.BeginStatement();
-        if (isolation == IsolationLevel.RepeatableRead && sharded is null)
+        if (isolation == IsolationLevel.RepeatableRead && sharded?.HasViewsForLife != true)
         {
             await Sharded.BeginStatementAsync([], readsHome: true, kill);
             Sharded.EndStatement();

@@ -58,11 +58,16 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
         && await TryRunAsync(ticket, body));
 
     /// <summary>The same for a statement of a block. False: the home has to take the block over.</summary>
-    public Task<bool> TryStepAsync(Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default) =>
+    /// <param name="copy">A global table that it reads too; 0 for none.</param>
+    public Task<bool> TryStepAsync(
+        Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default,
+        TestSnapshot? snapshot = null, uint copy = 0) =>
         InSessionAsync(async rows =>
         {
-            using IDirectBlock? block = rows.Enter(id, statements, lost);
-            return block is not null && await AdmitAsync(rows, table, key) is { } ticket && await TryKeepAsync(block, ticket, body);
+            using IDirectBlock? block = rows.Enter(id, statements, lost, keepsView: snapshot is not null);
+            return block is not null && await AdmitAsync(rows, table, key) is { } ticket
+                && (snapshot is null || await snapshot.TryUseAsync(block, ticket))
+                && (copy == 0 || ticket.HasCopy(copy, locksKeys: false)) && await TryKeepAsync(block, ticket, body);
         });
 
     /// <summary>Coordinates a statement. False: nothing has happened. 40003 when the end of the commit is not known.</summary>
@@ -88,15 +93,16 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     });
 
     /// <summary>The same in a block. Returns the other parts that have kept it; null when the home has to take the block over.</summary>
-    public async Task<BlockPart[]?> TryCoordinateAsync(Guid id, int statements, BlockPart[] known, SpreadStep step, CancellationToken lost)
+    public async Task<BlockPart[]?> TryCoordinateAsync(
+        Guid id, int statements, BlockPart[] known, SpreadStep step, CancellationToken lost, TestSnapshot? snapshot = null)
     {
         BlockPart[]? kept = null;
         await InSessionAsync(async rows =>
         {
             using TimeLimit limit = Surroundings.Time.Limit(step.Limit ?? home!.FailoverTime * 2, closing.Token);
             IDirectTicket ticket = rows.Begin();
-            using IDirectBlock? block = rows.Enter(id, statements, lost);
-            if (block is null)
+            using IDirectBlock? block = rows.Enter(id, statements, lost, keepsView: snapshot is not null);
+            if (block is null || (snapshot is not null && !await snapshot.TryUseAsync(block, ticket)))
             {
                 return false;
             }

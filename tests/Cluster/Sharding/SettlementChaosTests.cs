@@ -60,7 +60,7 @@ public sealed class SettlementChaosTests
         Task[] clients =
         [
             Task.Run(() => bank.TransferAsync(seed, end.Token, end.Token)),
-            Task.Run(() => lists.WorkInBlocksAsync(seed, end.Token, end.Token)),
+            Task.Run(() => lists.WorkInBlocksAsync(seed, isRepeatable: false, end.Token, end.Token)),
             .. Enumerable.Range(0, payers).Select(i => Task.Run(() => bank.TransferDirectlyAsync((seed * payers) + i, end.Token))),
         ];
         await Surroundings.DelayAsync(chance.Next(10, 50));

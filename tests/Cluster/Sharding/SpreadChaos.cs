@@ -49,7 +49,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         return new ChaosCounts(
             acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
             chaos.bulk.Committed, cuts.Points, schema.Changes, chaos.sequences.Draws, chaos.copies.Reads, chaos.stale.Reads,
-            bank.Coordinated);
+            bank.Coordinated, lists.Snapshots);
     }
 
     /// <summary>Before the tables are spread, a backup has no parts: the places are replayed from their first rows.</summary>
@@ -79,7 +79,9 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             .. Enumerable.Range(Payers, ListClients).Select(i => Task.Run(() => lists.WorkAsync(own + i, end.Token, kill.Token))),
             Task.Run(() => cuts.WorkAsync(own + Payers + ListClients, end.Token)),
             .. Enumerable.Range(Payers + ListClients + 1, DirectClients).Select(i => Task.Run(() => lists.WorkDirectlyAsync(own + i, end.Token, kill.Token))),
-            .. Enumerable.Range(1, BlockClients).Select(i => Task.Run(() => lists.WorkInBlocksAsync(~(own + i) & int.MaxValue, end.Token, kill.Token))),
+            .. Enumerable.Range(1, BlockClients)
+                .Select(i => Task.Run(() => lists.WorkInBlocksAsync(~(own + i) & int.MaxValue, false, end.Token, kill.Token))),
+            .. Enumerable.Range(0, 2).Select(i => Task.Run(() => lists.WorkInBlocksAsync(own + i, true, end.Token, kill.Token))),
             .. Enumerable.Range(BlockClients + 1, DirectPayers).Select(i => Task.Run(() => bank.TransferDirectlyAsync(~(own + i) & int.MaxValue, end.Token))),
             Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
             Task.Run(() => bulk.WorkAsync(own, end.Token, kill.Token)),
@@ -158,11 +160,11 @@ internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, strin
 /// <param name="Backups">Restored ones.</param>
 internal readonly record struct ChaosCounts(
     int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
-    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads, int StaleReads, int Coordinated)
+    int BulkTransactions, int PointsInTime, int DefinitionChanges, int Draws, int CopyReads, int StaleReads, int Coordinated, int Snapshots)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
         a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
         a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions,
         a.PointsInTime + b.PointsInTime, a.DefinitionChanges + b.DefinitionChanges, a.Draws + b.Draws, a.CopyReads + b.CopyReads,
-        a.StaleReads + b.StaleReads, a.Coordinated + b.Coordinated);
+        a.StaleReads + b.StaleReads, a.Coordinated + b.Coordinated, a.Snapshots + b.Snapshots);
 }

@@ -63,6 +63,6 @@ public sealed class SpreadChaosTests
         // a run without some kind of client would pass, and prove nothing about it
         Assert.DoesNotContain(0, (int[])[
             all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions, all.Moves, all.PointsInTime, all.Draws,
-            all.CopyReads, all.StaleReads, all.Coordinated]);
+            all.CopyReads, all.StaleReads, all.Coordinated, all.Snapshots]);
     }
 }

@@ -27,12 +27,15 @@ internal sealed class SpreadLists(SpreadBank bank)
     /// <summary>Direct appends without an answer. Their clients have seen nothing, so they count only where their elements turn out to be there.</summary>
     private readonly ConcurrentQueue<(HistoryTransaction Noted, long Began, Append[] Appends)> unanswered = [];
 
-    private int directBlocks, adoptedBlocks;
+    private int directBlocks, adoptedBlocks, snapshots;
 
     public History History { get; } = new();
 
     /// <summary>Blocks that their owners have committed, and those that the home has adopted.</summary>
     public (int Direct, int Adopted) Blocks => (directBlocks, adoptedBlocks);
+
+    /// <summary>Blocks that have taken their snapshot at an owner.</summary>
+    public int Snapshots => snapshots;
 
     /// <summary>Works until the end; errors are those that clients see.</summary>
     /// <param name="kill">Ends what waits for locks too, as the end of the process does.</param>
@@ -89,12 +92,12 @@ internal sealed class SpreadLists(SpreadBank bank)
     }
 
     /// <summary>Runs direct blocks until the end.</summary>
-    public async Task WorkInBlocksAsync(int seed, CancellationToken end, CancellationToken kill)
+    public async Task WorkInBlocksAsync(int seed, bool isRepeatable, CancellationToken end, CancellationToken kill)
     {
         var chance = new Random(seed);
         while (!end.IsCancellationRequested)
         {
-            HistoryTransaction noted = History.Begin(isRepeatable: false);
+            HistoryTransaction noted = History.Begin(isRepeatable);
             try
             {
                 await RunBlockAsync(noted, chance, kill);
@@ -211,7 +214,7 @@ internal sealed class SpreadLists(SpreadBank bank)
             return await block.TryCoordinateAsync(bank.AnyOwner(chance), several.Step, losesAnswer) && Note(several.Reads, several.Appends);
         }
 
-        var statement = new ListStatement(key, chance.Next(3) == 0 ? null : noted.NextElement());
+        var statement = new ListStatement(key, (chance.Next(3) == 0) != noted.IsRepeatable ? null : noted.NextElement());
         return await block.TryRunAsync(Spread, key, statement.Run, losesAnswer) && Note(statement.Reads, statement.Appends);
 
         bool Note(IReadOnlyList<SeenList> reads, IReadOnlyList<Append> appends)
@@ -236,21 +239,27 @@ internal sealed class SpreadLists(SpreadBank bank)
     /// <summary>What its owners do not run or commit goes on at home.</summary>
     private async Task RunBlockAsync(HistoryTransaction noted, Random chance, CancellationToken kill)
     {
-        using var block = new TestBlock(bank);
+        using var block = new TestBlock(bank) { Snapshot = noted.IsRepeatable ? new TestSnapshot() : null };
         int left = chance.Next(1, MostStatements + 1);
         for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, FirstWhole) : key)
         {
-            if ((chance.Next(6) == 0 && !await TryRollBackStepAsync(block, chance)) || !await TryStepAsync(block, noted, key, chance))
+            // A history knows no snapshot that is older than its transaction's first statement.
+            bool rollsBack = chance.Next(6) == 0 && block.Snapshot is not { Cut: null };
+            if ((rollsBack && !await TryRollBackStepAsync(block, chance)) || !await TryStepAsync(block, noted, key, chance))
                 break;
             await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortFailover.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
         }
+        if (block.Snapshot is { Cut: null })
+            throw new DbException(SqlStates.SerializationFailure, "other clients cover the transactions that begin at the home");
+        Interlocked.Add(ref snapshots, noted.IsRepeatable ? 1 : 0);
         noted.Commits();
         if (left == 0 && chance.Next(4) != 0 && await bank.TryCommitAsync(block))
         {
             Interlocked.Increment(ref directBlocks);
             return;
         }
-        using var client = new ListClient(bank, History, noted, IsolationLevel.ReadCommitted, kill);
+        IsolationLevel isolation = noted.IsRepeatable ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
+        using var client = new ListClient(bank, History, noted, isolation, kill);
         await client.TakeOverAsync(block);
         Interlocked.Add(ref adoptedBlocks, Math.Min(block.Owners, 1));
         for (; left > 0; left--)

@@ -55,6 +55,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.LendsVoidCut)] = new OwnerCoordinatorTests().A_cut_whose_hold_has_run_out_is_not_lent,
         [nameof(PlantedBugs.LeavesStatementKept)] =
             new OwnerCoordinatorTests().A_statement_that_its_coordinator_cannot_keep_is_taken_back_where_it_was_kept,
+        [nameof(PlantedBugs.ReadsSnapshotByNewMap)] = new BlockSnapshotTests().A_bucket_that_has_moved_is_read_where_the_snapshot_has_it,
+        [nameof(PlantedBugs.TrustsCopyInSnapshot)] = new BlockSnapshotTests().A_copy_that_was_behind_at_the_cut_is_not_read_in_it,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 

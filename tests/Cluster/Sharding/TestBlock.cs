@@ -15,22 +15,27 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     /// <summary>The statements that were answered, by their owners. The first one decides.</summary>
     private readonly OrderedDictionary<string, int> parts = [];
 
+    /// <summary>Null in READ COMMITTED.</summary>
+    public TestSnapshot? Snapshot { get; init; }
+
     /// <summary>Owners that have answered a statement.</summary>
     public int Owners => parts.Count;
 
     /// <summary>False: the home has to take the block over.</summary>
     /// <param name="losesAnswer">The owner may run it, but the client does not hear of that.</param>
-    public async Task<bool> TryRunAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body, bool losesAnswer = false)
+    /// <param name="copy">A global table that it reads too; 0 for none.</param>
+    public async Task<bool> TryRunAsync(
+        SpreadTable table, long key, Func<Transaction, WriteResult> body, bool losesAnswer = false, uint copy = 0)
     {
         await Task.Yield();
         foreach ((string name, IBankPlace place) in bank.Places)
         {
             int statements = parts.GetValueOrDefault(name);
-            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token))
+            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token, Snapshot, copy))
             {
                 if (!losesAnswer)
                 {
-                    parts[name] = statements + 1;
+                    NoteAnswer(name, statements);
                 }
 
                 return !losesAnswer;
@@ -46,12 +51,13 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         await Task.Yield();
         int statements = parts.GetValueOrDefault(owner);
         BlockPart[] known = [.. parts.Where(part => part.Key != owner).Select(part => new BlockPart(part.Key, part.Value, true))];
-        if (await bank.Places[owner].Direct.TryCoordinateAsync(id, statements, known, step, lost.Token) is not { } kept || losesAnswer)
+        BlockPart[]? kept = await bank.Places[owner].Direct.TryCoordinateAsync(id, statements, known, step, lost.Token, Snapshot);
+        if (kept is null || losesAnswer)
         {
             return false;
         }
 
-        parts[owner] = statements + 1;
+        NoteAnswer(owner, statements);
         Array.ForEach(kept, part => parts[part.Owner] = part.Statements);
         bank.CountCoordinated();
         return true;
@@ -96,6 +102,11 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
 
     public async Task HandOverAsync(IShardedTransaction home)
     {
+        if (Snapshot?.Cut is { } cut && !home.TryAdoptSnapshot(cut))
+        {
+            throw new DbException(SqlStates.SerializationFailure, "the snapshot has ended");
+        }
+
         foreach ((string owner, int statements) in parts)
         {
             IAdoptedPart part = await home.AdoptAsync(owner, id, statements, [], CancellationToken.None);
@@ -105,4 +116,6 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     }
 
     public void Dispose() => lost.Cancel();
+
+    private void NoteAnswer(string owner, int before) => parts[owner] = before + (Snapshot?.NoteAnswer() == true ? 2 : 1);
 }

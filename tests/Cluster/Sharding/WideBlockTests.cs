@@ -110,6 +110,28 @@ public sealed class WideBlockTests
     }
 
     [Fact]
+    public async Task A_cut_with_closed_buckets_at_another_owner_is_no_snapshot()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
+        using TestBlock block = await OpenAsync(bank);
+        (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
+        await Poll.UntilAsync(TryBeginAsync, "an undecided part closes nothing", pauseMs: 1);
+
+        bank.Calls.Passes = call => Task.FromResult(call.Kind != PartCall.Ask);
+        OwnerOf(bank, "west").Time.Skip(LeaseWire.LifeOf(bank.FailoverTime));
+
+        Assert.False(await TryBeginAsync());
+        goOn.SetResult();
+        await commit;
+
+        async Task<bool> TryBeginAsync()
+        {
+            using var reader = new TestBlock(bank) { Snapshot = new TestSnapshot() };
+            return await reader.TryRunAsync(Table, East, _ => default);
+        }
+    }
+
+    [Fact]
     public async Task A_hold_keeps_a_decider_from_deciding()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));

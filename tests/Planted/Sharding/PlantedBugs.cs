@@ -163,4 +163,13 @@ internal static class PlantedBugs
 
     /// <summary>An owner without buckets decides a statement that it coordinates.</summary>
     public static bool DecidesWithoutBuckets { get; set; }
+
+    /// <summary>An owner finds the rows of a snapshot by a map that is newer than the snapshot.</summary>
+    public static bool ReadsSnapshotByNewMap { get; set; }
+
+    /// <summary>An owner reads its copy of a global table in a snapshot that was taken while the table changed.</summary>
+    public static bool TrustsCopyInSnapshot { get; set; }
+
+    /// <summary>The home adopts a REPEATABLE READ block, and reads its own rows in a later view.</summary>
+    public static bool AdoptsWithNewView { get; set; }
 }

@@ -49,6 +49,8 @@ internal static class DirectValues
             Savepoints = ReadList(
                 ref reader, static (ref from) => new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from))),
             IsFailed = reader.ReadBoolean(),
+            Isolation = reader.ReadString() is [_, ..] isolation ? isolation : null,
+            Snapshot = reader.TryReadNil() ? null : new BlockSnapshot(reader.ReadString(), reader.ReadInt64()),
         };
 
     /// <param name="block">One that a rented session has begun, so it says whether it is read-only.</param>
@@ -76,6 +78,15 @@ internal static class DirectValues
             to.WriteParts(savepoint.Parts);
         });
         writer.WriteBoolean(block.IsFailed);
+        writer.WriteString(block.Isolation ?? "");
+        if (block.Snapshot is not { } snapshot)
+        {
+            writer.WriteNil();
+            return;
+        }
+
+        writer.WriteString(snapshot.Keeper);
+        writer.WriteInt64(snapshot.Cut);
     }
 
     private static BlockPart[] ReadParts(ref MsgPackReader reader) =>

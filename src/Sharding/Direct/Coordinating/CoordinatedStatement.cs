@@ -23,7 +23,9 @@ internal sealed class CoordinatedStatement
         (this.ticket, reign, parts) = (ticket, owner.Reign, new JoinedParts(block, known));
         patience = owner.Others.Patience;
         coordinator = new OwnerCoordinator(reign, owner.Others, parts);
-        rows = new ShardedTransaction(coordinator, local, IsolationLevel.ReadCommitted);
+        rows = ticket.Snapshot is { } snapshot
+            ? ShardedTransaction.InSnapshot(coordinator, local, snapshot.Cut)
+            : new ShardedTransaction(coordinator, local, IsolationLevel.ReadCommitted);
     }
 
     public IShardedTransaction Rows => rows;

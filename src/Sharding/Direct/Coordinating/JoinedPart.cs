@@ -29,11 +29,11 @@ internal sealed class JoinedPart
 
     /// <summary>Returns null without a lease, while definitions are on their way, and when the part is lost.</summary>
     /// <param name="statements">Those that the client knows of; 0 begins the part.</param>
-    public static JoinedPart? TryJoin(DirectRows rows, Guid id, int statements)
+    public static JoinedPart? TryJoin(DirectRows rows, Guid id, int statements, bool keepsView)
     {
         // The branch opens its views by the rules for prepared parts, and its stream has waited for those of earlier reigns.
         var ticket = new DirectTicket(rows, rows.Lease.Now, PreparedBuckets.Look.None);
-        return ticket.Lease is not null && rows.Enter(id, statements, CancellationToken.None) is DirectBlock block
+        return ticket.Lease is not null && rows.Enter(id, statements, CancellationToken.None, keepsView) is DirectBlock block
             ? new JoinedPart(rows, ticket, block, statements)
             : null;
     }

@@ -26,6 +26,7 @@ internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
     {
         int statements = known.FirstOrDefault(part => part.Owner == place.Owner.Name).Statements;
         place.Send(branch => branch.JoinAsync(block, statements));
+        place.HasView = statements > 0; // READ COMMITTED opens one for each statement anyway
         joined.Add((place, statements));
         return place;
     }

@@ -14,7 +14,7 @@ internal sealed class PeerOwners : IAsyncDisposable
     {
         this.peers = peers;
         Environment = new CoordinatorEnvironment { Time = reign.Time, FateOf = peers.FateOf };
-        Cuts = new CutBorrower(reign.Wire);
+        (Cuts, Snapshots) = (new CutBorrower(reign.Wire, TimeSpan.FromSeconds(1)), new CutBorrower(reign.Wire, SnapshotLife));
         Gate = new UpgradeGate(() => true, reign.Time);
 
         // The leases of both ends order these branches against the home's changes. So they need no term, fence or definitions.
@@ -36,7 +36,14 @@ internal sealed class PeerOwners : IAsyncDisposable
 
     public CoordinatorEnvironment Environment { get; }
 
+    /// <summary>For single statements.</summary>
     public CutBorrower Cuts { get; }
+
+    /// <summary>For blocks. Their cuts need all owners, so a silent one would fail the statements that share a request with them.</summary>
+    public CutBorrower Snapshots { get; }
+
+    /// <summary>How long the home keeps a block's cut for a borrower that may have failed.</summary>
+    public TimeSpan SnapshotLife => peers.FailoverTime * 10;
 
     /// <summary>It is always gone: there are no leases before all members are upgraded.</summary>
     public UpgradeGate Gate { get; }

@@ -9,6 +9,12 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary><see cref="StartedAt"/> in microseconds since 2000.</summary>
     internal long Timestamp => Functions.EvaluationContext.TimestampOf(StartedAt);
 
+    /// <summary>Its isolation level as SHOW prints it; null for the session's default.</summary>
+    public string? Isolation { get; init; }
+
+    /// <summary>Null in READ COMMITTED, and until its first query.</summary>
+    public BlockSnapshot? Snapshot { get; init; }
+
     /// <summary>Its SET LOCAL values, oldest first.</summary>
     public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
 
@@ -64,6 +70,10 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
         return at;
     }
 }
+
+/// <summary>The cut that a REPEATABLE READ block reads at all replicasets.</summary>
+/// <param name="Keeper">The replicaset that has borrowed it. That counts as the first statement of its part.</param>
+public sealed record BlockSnapshot(string Keeper, long Cut);
 
 /// <summary>A savepoint of a direct block. No owner keeps it before the hand-over.</summary>
 /// <param name="Settings">The number of the block's settings before it.</param>

@@ -17,6 +17,12 @@ internal sealed class BlockTakeover(
         {
             transaction.OpenBlock(block);
             counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+            if (block.Snapshot is { } snapshot && !transaction.EnsureElsewhere(engine.Options.Shards!).TryAdoptSnapshot(snapshot.Cut))
+            {
+                loss = new DbException(
+                    SqlStates.SerializationFailure, "the snapshot of the transaction is no longer available",
+                    "an instance or a connection between instances has failed, or has stalled", "run the transaction again");
+            }
 
             // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
             List<(BlockPart Part, IAdoptedPart Adopted)> parts = [];

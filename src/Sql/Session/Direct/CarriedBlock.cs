@@ -46,7 +46,12 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     /// <summary>Gives a block the state that the session has now. Returns null when only a client's session can hold that.</summary>
     public BlockState? TryDescribe(BlockState block)
     {
-        IReadOnlyList<Savepoint> savepoints = transaction.Savepoints;
+        (IReadOnlyList<Savepoint> savepoints, TransactionCharacteristics modes) = (transaction.Savepoints, transaction.Modes);
+        if ((block.Isolation, block.IsReadOnly) != (modes.IsolationName, modes.IsReadOnly))
+        {
+            block = block with { Isolation = modes.IsolationName, IsReadOnly = modes.IsReadOnly };
+        }
+
         if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Count
             && transaction.IsFailed == block.IsFailed)
         {

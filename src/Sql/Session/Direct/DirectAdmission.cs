@@ -43,8 +43,11 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// <summary>Requires that the rights are as current as those of a statement. Without a ticket they may be of any age.</summary>
     public void AdmitRoleChange() => refusal.Require(running?.Ticket is not null, HomeReason.Command);
 
-    /// <summary>Requires that the statement has no limit of its own for moved rows, which only the home counts.</summary>
-    public void AdmitMotion(bool isLimited) => refusal.Require(!isLimited, HomeReason.Session);
+    /// <summary>Takes the snapshot of a REPEATABLE READ block at its first query. The transaction must be open.</summary>
+    public ValueTask FixMomentAsync(CancellationToken cancel) => round.LacksSnapshot ? round.TakeSnapshotAsync(cancel) : default;
+
+    /// <inheritdoc cref="RoundRefusal.Require"/>
+    public void Require(bool holds, HomeReason reason) => refusal.Require(holds, reason);
 
     /// <summary>Requires that a plan can run at an owner, and that the home has claimed none of its tables.</summary>
     /// <param name="isNested">The statement is one of a function or of a foreign key.</param>
@@ -63,6 +66,15 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         }
 
         (hasRunPlan, mostDrawn) = (true, isNested ? mostDrawn : Drawn.Count + KeyedPlan.MostDraws);
+    }
+
+    /// <summary>Requires that a query has all its rows here. It reads the newest ones, so the round's branches cannot serve it.</summary>
+    public void AdmitBeyondView(CachedPlan plan, Datum[] parameters)
+    {
+        Admit(plan, isNested: true);
+        refusal.Require(
+            plan.Keyed!.AccessesOf(parameters, evaluation, null).TrueForAll(access => Ticket.Admits(access.Table, access.Bucket)),
+            HomeReason.OtherRows);
     }
 
     /// <summary>Requires that a foreign key's check may lock rows of a table.</summary>

@@ -28,6 +28,7 @@ internal sealed class RoundRefusal(EvaluationContext evaluation)
         return Refuse(HomeReason.HomeBucket);
     }
 
+    /// <summary>Leaves the round to the home unless a condition holds.</summary>
     public void Require(bool holds, HomeReason reason)
     {
         if (!holds)

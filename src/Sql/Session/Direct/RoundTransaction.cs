@@ -14,6 +14,10 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
     private IDirectBlock? part;
     private Transaction? storage;
     private IShardedTransaction? elsewhere;
+
+    /// <summary>The snapshot that this round has taken. It becomes the block's when the round is kept.</summary>
+    private BlockSnapshot? taken;
+
     private bool commits, isGivenUp, undoesEarlierRounds, isKept;
 
     /// <summary>The client's block, also after the round has ended it. Null when the round has had none.</summary>
@@ -28,6 +32,12 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
     /// <summary>True from the first use of rows. A round has at most one transaction.</summary>
     public bool HasRows { get; private set; }
 
+    /// <summary>True until the transaction has run a query or a write.</summary>
+    public bool IsUnused => !HasRows && Block?.Parts is null or [];
+
+    /// <summary>True in a REPEATABLE READ block whose part is open, until the block has a snapshot.</summary>
+    public bool LacksSnapshot => part is { Transaction.KeepsView: true } && (Block!.Snapshot ?? taken) is null;
+
     private IDirectTicket Ticket => terms.Ticket!;
 
     public void Begin(RoundTerms given) => terms = given;
@@ -40,19 +50,33 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
     }
 
     /// <summary>Begins a transaction, or enters this replicaset's part of the block.</summary>
-    public Transaction Open(bool inBlock, bool isReadOnly)
+    public Transaction Open(bool inBlock, TransactionCharacteristics modes)
     {
         refusal.Require(terms.Ticket is not null && !HasRows && !undoesEarlierRounds && inBlock == (Block is not null), HomeReason.Command);
         HasRows = true;
-        part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), terms.Lost);
-        storage = Block is null ? database.BeginTransaction(IsolationLevel.ReadCommitted, isReadOnly) : part?.Transaction;
-        return storage ?? throw refusal.Refuse(HomeReason.Unavailable);
+        bool keepsView = modes.Isolation != IsolationLevel.ReadCommitted;
+        part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), terms.Lost, keepsView);
+        storage = Block is null ? database.BeginTransaction(modes.Isolation, modes.IsReadOnly) : part?.Transaction;
+        refusal.Require(
+            storage is not null && (Block?.Snapshot is not { } snapshot || Ticket.TryUseSnapshot(snapshot.Cut, storage)),
+            HomeReason.Unavailable);
+        return storage!;
     }
 
+    /// <summary>Takes the snapshot of a block that <see cref="LacksSnapshot"/>.</summary>
+    public async ValueTask TakeSnapshotAsync(CancellationToken cancel) =>
+        taken = await part!.BorrowSnapshotAsync(Ticket, cancel).ConfigureAwait(false) is { } cut
+            ? new BlockSnapshot(Ticket.Rows.Replicaset, cut)
+            : throw refusal.Refuse(HomeReason.Unavailable);
+
     /// <inheritdoc cref="IDirectTicket.Coordinate"/>
-    public IShardedTransaction Coordinate() =>
-        elsewhere = Ticket.Coordinate(storage!, Block?.Id ?? evaluation.Chance.NextUuid(), Block?.Parts ?? [])
+    public IShardedTransaction Coordinate()
+    {
+        // Outside a block, REPEATABLE READ keeps a view of this replicaset alone.
+        refusal.Require(!storage!.KeepsView || (Block?.Snapshot ?? taken) is not null, HomeReason.OtherRows);
+        return elsewhere = Ticket.Coordinate(storage, Block?.Id ?? evaluation.Chance.NextUuid(), Block?.Parts ?? [])
             ?? throw refusal.Refuse(HomeReason.OtherRows);
+    }
 
     /// <summary>Runs COMMIT, which takes effect after the round. The home could not repeat it after parts were rolled back.</summary>
     public void Commit()
@@ -61,23 +85,30 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
         commits = true;
     }
 
-    /// <summary>Gives up the round's own rows, and what earlier rounds have done since the block had these parts.</summary>
-    public void RollbackTo(IReadOnlyList<BlockPart> parts)
+    /// <summary>Gives up the round's own rows, and what earlier rounds have done since a savepoint.</summary>
+    /// <param name="savepoint">The block's parts at that time. Null gives up the whole transaction, with its snapshot.</param>
+    public void RollbackTo(IReadOnlyList<BlockPart>? savepoint)
     {
         if (commits)
         {
             return;
         }
 
+        // A snapshot outlasts a savepoint, but a round that is given up leaves nothing.
+        _ = taken is not null && savepoint is not null ? refusal.Refuse(HomeReason.Error) : null;
         isGivenUp = HasRows;
+        BlockSnapshot? snapshot = savepoint is null ? null : Block?.Snapshot;
+        IReadOnlyList<BlockPart> parts = savepoint is [] && snapshot is not null ? [new(snapshot.Keeper, 1, false)] : savepoint ?? [];
         if (Block is not null && !Block.Parts.SequenceEqual(parts))
         {
-            (Block, undoesEarlierRounds) = (Block with { Parts = parts }, true);
+            (Block, undoesEarlierRounds) = (Block with { Parts = parts, Snapshot = snapshot }, true);
         }
     }
 
     /// <summary>True when the home would raise this error too, as long as the ticket holds.</summary>
-    public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused && DataErrors.Include(error);
+    public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused
+        && (DataErrors.Include(error)
+            || (storage is { KeepsView: true } && error is DbException { SqlState: SqlStates.SerializationFailure }));
 
     /// <summary>
     /// Adds the round to its block, or else commits it. A round that was rolled back only checks what it has read.
@@ -94,13 +125,14 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
 
         if (part is not null)
         {
-            if (!(isKept = await part.TryKeepAsync(Ticket).ConfigureAwait(false)))
+            if (LacksSnapshot || !(isKept = await part.TryKeepAsync(Ticket).ConfigureAwait(false)))
             {
                 return null;
             }
 
             string here = Ticket.Rows.Replicaset;
-            Block = Block!.With([new BlockPart(here, Block.StatementsAt(here) + 1, part.HasWritten), .. Ticket.OtherParts]);
+            Block = taken is null ? Block! : Block! with { Snapshot = taken, Parts = [new(here, 1, false)] };
+            Block = Block.With([new BlockPart(here, Block.StatementsAt(here) + 1, part.HasWritten), .. Ticket.OtherParts]);
             return read;
         }
 
@@ -136,7 +168,7 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
     /// <summary>Forgets the round and the block.</summary>
     public void Clear()
     {
-        (terms, part, storage, elsewhere, Block) = (default, null, null, null, null);
+        (terms, part, storage, elsewhere, Block, taken) = (default, null, null, null, null, null);
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 

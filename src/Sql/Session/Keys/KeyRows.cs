@@ -157,13 +157,14 @@ internal sealed class KeyRows(
         }
 
         CachedPlan plan = plans.PlanOf(query.Planned);
+        direct?.AdmitBeyondView(plan, query.Parameters);
         using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         look.BeginStatement();
-        SpreadTable[]? tables = plan.SpreadAccesses?.Spread();
+        SpreadTable[]? tables = direct is null ? plan.SpreadAccesses?.Spread() : null;
         using IShardedTransaction? elsewhere = tables is null ? null : engine.Options.Shards!.Begin(look, IsolationLevel.ReadCommitted);
         ExecutionContext context = runner.SideContext(look);
         (context.Parameters, context.Fragments) = (query.Parameters, engine.Fragments);
-        context.Virtual = runner.VirtualContext(plan.Catalog, look);
+        context.Virtual = plan.Plan.Program.ReadsComputed ? runner.VirtualContext(plan.Catalog, look) : null;
         if (elsewhere is not null)
         {
             await elsewhere.BeginStatementAsync(

@@ -30,7 +30,7 @@ internal sealed class SpreadStatements(
     public ISpreadAccess? Access => (ISpreadAccess?)direct ?? engine.Options.Shards;
 
     /// <summary>False when the transaction needs the coordinator even for this replicaset's own buckets.</summary>
-    private bool MayStayHere => transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false };
+    private bool MayStayHere => direct is not null || transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false };
 
     public static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
 
@@ -40,15 +40,14 @@ internal sealed class SpreadStatements(
     /// </summary>
     public ValueTask FixMomentAsync()
     {
-        if (engine.Options.Shards is not { } shards)
+        if (Access is null || !transaction.Ensure().KeepsView)
         {
-            return ValueTask.CompletedTask;
+            return default;
         }
 
-        transaction.Ensure();
-        return transaction.Isolation != IsolationLevel.ReadCommitted && transaction.Elsewhere?.HasViewsForLife != true && shards.HasSpread
-            ? FixMomentAsync(shards)
-            : ValueTask.CompletedTask;
+        return direct is not null ? direct.FixMomentAsync(work.Token)
+            : engine.Options.Shards is { HasSpread: true } shards && transaction.Elsewhere?.HasViewsForLife != true ? FixMomentAsync(shards)
+            : default;
     }
 
     /// <summary>
@@ -67,7 +66,9 @@ internal sealed class SpreadStatements(
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
-        direct?.AdmitMotion(context.Motion.IsWished);
+
+        // Only the home counts the rows that move.
+        direct?.Require(!context.Motion.IsWished, HomeReason.Session);
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));

@@ -281,7 +281,7 @@ internal sealed class StatementRunner(
         while (true)
         {
             Transaction current = BeginStatement();
-            if (engine.Options.Shards is not null)
+            if (current.KeepsView)
             {
                 await spread.FixMomentAsync().ConfigureAwait(false);
             }

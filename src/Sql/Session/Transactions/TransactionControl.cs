@@ -126,9 +126,7 @@ internal sealed class TransactionControl(
         TransactionCharacteristics old = transaction.Modes;
         var next = new TransactionCharacteristics(
             modes.Isolation ?? old.IsolationName, modes.IsReadOnly ?? old.IsReadOnly, modes.IsDeferrable ?? old.IsDeferrable);
-
-        // A direct block carries only whether it is read-only, and only from its beginning.
-        evaluation.RequireHome(when: transaction.HasBegun || next with { IsReadOnly = old.IsReadOnly } != old);
+        evaluation.RequireHome(when: transaction.NeedsHomeFor(next));
         if (!next.IsReadOnly && engine.IsStandby && !transaction.IsDirect)
         {
             throw new DbException(

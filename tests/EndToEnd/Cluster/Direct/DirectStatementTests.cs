@@ -135,10 +135,10 @@ public sealed class DirectStatementTests(DirectCluster cluster)
 
     [Theory]
     [InlineData("SET direct_statements = off")]
-    [InlineData("SET default_transaction_isolation = 'repeatable read'")]
+    [InlineData("SET default_transaction_isolation = 'serializable'")]
     [InlineData("SET idle_session_timeout = '1h'")]
     [InlineData("CREATE TEMP TABLE own (id int)")]
-    [InlineData("BEGIN ISOLATION LEVEL REPEATABLE READ")]
+    [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE")]
     public async Task So_does_everything_of_some_sessions(string setting)
     {
         string t = await cluster.TableAsync();
@@ -243,7 +243,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
             await RunAsync(client, $"INSERT INTO {t} (k, v) VALUES ({given.Replace("{n}", $"{n}")}, {n})");
         }
 
-        await RunAsync(client, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+        await RunAsync(client, "BEGIN ISOLATION LEVEL SERIALIZABLE");
         for (int n = 10; n < 40; n++)
         {
             Assert.Equal(n, await RunAsync(client, $"SELECT v FROM {t} WHERE v = {n} AND k = {stored.Replace("{n}", $"{n}")}"));

@@ -56,7 +56,7 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
         // On a slow machine the holder may commit too late.
         await cluster.Processes.UntilAsync("a statement that has waited is direct", async () =>
         {
-            await RunAsync(holder, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+            await RunAsync(holder, "BEGIN ISOLATION LEVEL SERIALIZABLE");
             int held = (int)(await RunAsync(holder, add))!;
             Task<object?> waiting = RunAsync(waiter, add);
             await Poll.TryUntilAsync(async () => await RunAsync(holder, hasWaited) is true, seconds: 1, pauseMs: 10);

@@ -10,8 +10,8 @@ public sealed class ResumedSessionTests
 {
     private static readonly string[] Unmovable =
     [
-        "BEGIN ISOLATION LEVEL REPEATABLE READ", "CREATE TEMP TABLE own (id int)", "SELECT pg_advisory_lock(1)", "LISTEN news", "PREPARE own AS SELECT 1",
-        "DECLARE own CURSOR WITH HOLD FOR SELECT 1",
+        "BEGIN ISOLATION LEVEL SERIALIZABLE", "CREATE TEMP TABLE own (id int)", "SELECT pg_advisory_lock(1)", "LISTEN news",
+        "PREPARE own AS SELECT 1", "DECLARE own CURSOR WITH HOLD FOR SELECT 1",
     ];
 
     [Theory]

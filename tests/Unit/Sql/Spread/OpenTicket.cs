@@ -40,5 +40,5 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
 
     public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId) => default;
 
-    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost) => null;
+    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView) => null;
 }
