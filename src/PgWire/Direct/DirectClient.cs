@@ -153,7 +153,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             OnlyDescribes = round.OnlyDescribes,
-            Taken = !Draws.IsEmpty && round.Steps.Exists(step => DirectDraws.MayBeAskedIn(step.Text.Sql)) ? [.. Draws.Taken] : [],
+            Taken = !Draws.IsEmpty && round.Steps.Exists(step => step.Text.MayAskForDraws) ? [.. Draws.Taken] : [],
         };
         if (!Draws.HasRoom || direct.Places.Sessions?.Rent(request.Profile, request.Block) is not { } finding)
         {

@@ -21,12 +21,16 @@ internal sealed class DirectRound
     /// <summary>Bytes. A longer round goes to the home.</summary>
     private const int Longest = 16 * 1024;
 
+    /// <summary>Of the prepared statements that it names. All these texts must fit into one request.</summary>
+    private const int MostPreparedCharacters = 2 * DirectText.Longest;
+
     private const int HeadBytes = 5;
 
     private readonly Func<string, StatementText?> find;
     private readonly bool mayName;
     private List<(string Name, DirectText Text)>? prepared;
     private List<string>? closed;
+    private int preparedCharacters;
 
     private DirectRound(Func<string, StatementText?> find, bool mayName) => (this.find, this.mayName) = (find, mayName);
 
@@ -210,11 +214,12 @@ internal sealed class DirectRound
         }
 
         DirectText? text = closed?.Contains(name) == true ? null : find(name)?.Direct;
-        if (text is not null)
+        if (text is null || (preparedCharacters += text.Sql.Length) > MostPreparedCharacters)
         {
-            (prepared ??= new(1)).Add((name, text));
+            return null;
         }
 
+        (prepared ??= new(1)).Add((name, text));
         return text;
     }
 }

@@ -79,7 +79,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 draws.Pending.Add(value);
             }
 
-            RoundRoute route = RouteOf(keys, request, round.Steps[^1].Text.Sql, out DirectStatement? first);
+            RoundRoute route = RouteOf(keys, request, round.Steps[^1].Text, out DirectStatement? first);
             DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
             return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff };
         }
@@ -131,7 +131,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     }
 
     /// <param name="lead">The statement that has decided the place; null when none has a plan.</param>
-    private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, string lastText, out DirectStatement? lead)
+    private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, DirectText lastText, out DirectStatement? lead)
     {
         lead = null;
         bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = keys.HasCalls, mayTravel = false;

@@ -18,7 +18,7 @@ internal sealed class SessionNotes
     public const byte Type = (byte)'y';
 
     /// <summary>Further prepared statements run at the home: the other instance keeps the texts, and counts them in nobody's memory.</summary>
-    private const int MostStatements = 512;
+    private const int MostStatements = 512, MostCharacters = 2 << 20;
 
     /// <summary>A home of 0.2.0 sends an LSN and so many bytes for each range. They are not used.</summary>
     private const int LentRangeBytes = 24;
@@ -28,10 +28,14 @@ internal sealed class SessionNotes
     private readonly ISqlSession session;
     private readonly byte[] cancelKey;
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
-    private readonly HashSet<string> told = new(StringComparer.Ordinal);
+
+    /// <summary>The statements that the other instance has, with the lengths of their texts.</summary>
+    private readonly Dictionary<string, int> told = new(StringComparer.Ordinal);
+
     private readonly long key = NewKey();
     private byte[]? toldProfile, toldCancelKey;
     private SessionState toldState;
+    private int toldCharacters;
 
     /// <summary>Made before the session has prepared anything.</summary>
     public SessionNotes(ISqlSession session, byte[] cancelKey)
@@ -148,21 +152,27 @@ internal sealed class SessionNotes
         if (!ReferenceEquals(profile, toldProfile))
         {
             // their literals may mean something else now
-            changed.UnionWith(told);
+            changed.UnionWith(told.Keys);
         }
 
         if (profile is null)
         {
             // the encoding may not be UTF-8 now: what has to be taken back waits for a profile
-            changed.IntersectWith(told);
+            changed.RemoveWhere(name => !told.ContainsKey(name));
         }
         else
         {
             foreach (string name in changed)
             {
-                bool wasTold = told.Remove(name);
-                StatementText? text = told.Count < MostStatements ? session.TextOf(name) : null;
-                if (text is null ? wasTold : told.Add(name))
+                bool wasTold = told.Remove(name, out int length);
+                toldCharacters -= length;
+                StatementText? text = told.Count < MostStatements && toldCharacters < MostCharacters ? session.TextOf(name) : null;
+                if (text is not null)
+                {
+                    toldCharacters += told[name] = text.Text.Sql.Length;
+                }
+
+                if (text is not null || wasTold)
                 {
                     WriteStatement(writer, name, text);
                 }

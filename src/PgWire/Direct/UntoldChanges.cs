@@ -9,7 +9,7 @@ namespace Picodata.PgWire;
 internal sealed class UntoldChanges
 {
     /// <summary>Their texts count in nobody's memory, so the next one is prepared at the home.</summary>
-    private const int MostStatements = 256;
+    private const int MostStatements = 256, MostCharacters = 1 << 20;
 
     private readonly Dictionary<string, UntoldStatement> statements = [];
 
@@ -18,11 +18,14 @@ internal sealed class UntoldChanges
 
     private SessionChange? change;
 
+    /// <summary>Of the named statements.</summary>
+    private int characters;
+
     public bool IsEmpty => change is null && statements.Count + closed.Count == 0;
 
     public bool HasUnnamed => statements.ContainsKey("");
 
-    public bool HasRoom => statements.Count < MostStatements;
+    public bool HasRoom => statements.Count < MostStatements && characters < MostCharacters;
 
     /// <summary>The session as it will be when it has been told.</summary>
     public RestingSession ApplyTo(RestingSession session) =>
@@ -43,12 +46,14 @@ internal sealed class UntoldChanges
     {
         foreach (string name in round.Closed)
         {
-            _ = statements.Remove(name) || closed.Add(name);
+            _ = statements.Remove(name, out UntoldStatement own) || closed.Add(name);
+            characters -= own.Text?.Sql.Length ?? 0;
         }
 
         if (round.Named is var (named, text) && reply.Description.Length > 0)
         {
             statements[named] = new UntoldStatement(text with { Shape = reply.Shape }, reply.Description);
+            characters += text.Sql.Length;
         }
 
         if (UnnamedAfter(round, reply) is { } unnamed)
@@ -59,8 +64,7 @@ internal sealed class UntoldChanges
         change = reply.Change?.After(change) ?? change;
         if (reply.Change?.Discards.HasFlag(Discards.Statements) == true)
         {
-            statements.Clear();
-            closed.Clear();
+            Clear();
         }
     }
 
@@ -79,8 +83,7 @@ internal sealed class UntoldChanges
         (string, UntoldStatement)[] taken = statements.Count + closed.Count == 0
             ? []
             : [.. closed.Select(name => (name, UntoldStatement.Gone)), .. statements.Select(own => (own.Key, own.Value))];
-        statements.Clear();
-        closed.Clear();
+        Clear();
         return taken;
     }
 
@@ -88,6 +91,13 @@ internal sealed class UntoldChanges
     {
         (SessionChange? taken, change) = (change, null);
         return taken;
+    }
+
+    private void Clear()
+    {
+        statements.Clear();
+        closed.Clear();
+        characters = 0;
     }
 
     /// <summary>Null when the round has not changed the unnamed statement.</summary>

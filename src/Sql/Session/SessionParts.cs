@@ -40,7 +40,8 @@ internal sealed class SessionParts
         Control = new TransactionControl(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Notices,
             core.Frame, Runner, Portals, Constraints, Undo, Ddl);
         Prepared = new PreparedStatements(
-            core.Transaction, core.Evaluation, core.Work, core.Counts, Spread, Plans, Runner, core.Statements, Control, Commands);
+            core.Transaction, core.Evaluation, core.Work, core.Counts, Spread, Plans, Runner, core.Statements, Control, Commands,
+            core.Settings);
         SettingCommands = new SettingCommands(
             core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, Control, core.Direct);
         Activity = new SessionActivity(core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, NamedLocks);

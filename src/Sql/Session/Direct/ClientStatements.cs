@@ -73,7 +73,7 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
         try
         {
             core.Statements.Remove(name);
-            PreparedStatement statement = preparer.Prepare(name, text.Sql, text.ParameterOids!, text.PlanKey);
+            PreparedStatement statement = preparer.Prepare(name, text);
             uint definitions = text.Definitions != 0 && statement.Planned.Plan is { } plan ? DefinitionStamp.Of(plan) : 0;
             core.Refusal!.Require(DirectText.ShapeOf(statement, definitions) == text.Shape, HomeReason.Error);
             if (kept.Count == MostKept)

@@ -26,10 +26,6 @@ public sealed class DirectDraws
     /// <summary>The last value of each sequence, in the order of their last use.</summary>
     public IReadOnlyList<(uint SequenceOid, long Value)> Taken => taken;
 
-    /// <summary>A cheap test of whether a statement needs <see cref="Taken"/>. After a wrong no, it runs at the home.</summary>
-    public static bool MayBeAskedIn(string sql) =>
-        sql.Contains("currval", StringComparison.OrdinalIgnoreCase) || sql.Contains("lastval", StringComparison.OrdinalIgnoreCase);
-
     /// <summary>Call this when a round was answered without the home.</summary>
     /// <param name="isDiscarded">It has discarded the earlier values.</param>
     public void TakePending(bool isDiscarded)

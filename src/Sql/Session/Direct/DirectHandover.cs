@@ -164,17 +164,7 @@ internal sealed class DirectHandover(
         work.Begin(null, precedesStatement: true);
         try
         {
-            statements.Remove(name);
-            PreparedStatement again = Prepare(name, text);
-            if (told is not null && DirectText.ShapeOf(again, definitions: 0) != text.Shape)
-            {
-                // Definitions have changed since the description. Bind decides whether the result still fits.
-                statements.Remove(name);
-                again = Prepare(name, new DirectText(text.Sql, told.ParameterOids));
-                again.Columns = ToldColumns(again.Columns, told);
-            }
-
-            again.Definitions = settings.InvalidatesStatements && again.Planned.Plan is { } plan ? DefinitionStamp.Of(plan) : 0;
+            preparer.PrepareAsTold(name, text, told);
         }
         catch (Exception error)
         {
@@ -188,13 +178,6 @@ internal sealed class DirectHandover(
             work.End();
         }
     }
-
-    private ResultColumn[]? ToldColumns(IReadOnlyList<ResultColumn>? now, ToldTypes told) =>
-        (now?.Count ?? 0) != told.Columns.Count ? throw ResultColumn.TypeChanged() : now?.Zip(told.Columns, (column, old) => column with
-        {
-            Name = old.Name,
-            Type = SqlType.ByOid(old.Oid) ?? transaction.Catalog.Catalog.FindType(old.Oid) ?? throw ResultColumn.TypeChanged(),
-        }).ToArray();
 
     private DbException Unexpected(Exception error)
     {
@@ -214,13 +197,11 @@ internal sealed class DirectHandover(
         }
     }
 
-    private PreparedStatement Prepare(string name, DirectText text) => preparer.Prepare(name, text.Sql, text.ParameterOids!, text.PlanKey);
-
     private void PrepareAgain(string name, DirectText text)
     {
         try
         {
-            PreparedStatement again = Prepare(name, text);
+            PreparedStatement again = preparer.Prepare(name, text);
             again.Definitions = text.Definitions;
             if (DirectText.ShapeOf(again, again.Definitions) != text.Shape)
             {

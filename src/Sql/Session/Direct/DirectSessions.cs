@@ -58,8 +58,8 @@ public sealed class DirectSessions
         || block.Settings.Any(setting => setting.Name == "idle_in_transaction_session_timeout");
 
     /// <summary>A cheap test before <see cref="KeyFinder.ReaderOf"/>. False when only a primary may run the statement.</summary>
-    public static bool MayPreferReplica(ReadOnlySpan<byte> profile, string sql) =>
-        profile.IndexOf("read_preference"u8) >= 0 || sql.Contains("read_preference", StringComparison.OrdinalIgnoreCase);
+    public static bool MayPreferReplica(ReadOnlySpan<byte> profile, DirectText text) =>
+        text.MayPreferReplica || profile.IndexOf("read_preference"u8) >= 0;
 
     internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
     {

@@ -5,8 +5,16 @@ namespace Picodata.Sql;
 /// <param name="Shape">The <see cref="ShapeOf"/> that the client relies on; 0 when it was told none.</param>
 public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape = 0)
 {
-    /// <summary>Characters. Longer statements run at the home.</summary>
-    public const int Longest = 4096;
+    /// <summary>Characters. Longer prepared statements run at the home.</summary>
+    public const int Longest = 64 * 1024;
+
+    private bool? mayAskForDraws, mayPreferReplica;
+
+    /// <summary>A cheap test of whether it needs <see cref="DirectDraws.Taken"/>. After a wrong no, it runs at the home.</summary>
+    public bool MayAskForDraws => mayAskForDraws ??= Mentions("currval") || Mentions("lastval");
+
+    /// <summary>False when it has no option that could choose a replica.</summary>
+    public bool MayPreferReplica => mayPreferReplica ??= Mentions("read_preference");
 
     /// <summary>It cannot be replaced in a copy, which would keep the <see cref="PlanKey"/>.</summary>
     public string Sql { get; } = Sql;
@@ -43,4 +51,6 @@ public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape =
 
         return definitions == 0 ? hash | 1 : ((ulong)definitions << 32) | ((uint)hash << 1);
     }
+
+    private bool Mentions(string word) => Sql.Contains(word, StringComparison.OrdinalIgnoreCase);
 }

@@ -50,7 +50,7 @@ public sealed class KeyFinder
     public async ValueTask<HomeReason?> AddAsync(DirectText text, string? name)
     {
         // The session would take the text of an unnamed statement for one in standard form.
-        if (changesPath || text.Sql.Length > DirectText.Longest || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
+        if (changesPath || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
         {
             return HomeReason.Command;
         }

@@ -10,8 +10,8 @@ namespace Picodata.Sql;
 /// <summary>Prepares statements, for the extended protocol and for PREPARE, and keeps them valid when the catalog changes.</summary>
 internal sealed class PreparedStatements(
     SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, SqlStripe counts, SpreadStatements spread,
-    SessionPlans plans, StatementRunner runner, KeptStatements statements, TransactionControl control, Lazy<SessionCommands> commands)
-    : IPreparedStatements
+    SessionPlans plans, StatementRunner runner, KeptStatements statements, TransactionControl control, Lazy<SessionCommands> commands,
+    SessionSettings settings) : IPreparedStatements
 {
     public PreparedStatement Find(string name) => statements.Find(name) switch
     {
@@ -58,6 +58,35 @@ internal sealed class PreparedStatements(
         return prepared;
     }
 
+    public PreparedStatement Prepare(string name, DirectText text) => Prepare(name, text.Sql, text.ParameterOids!, text.PlanKey);
+
+    /// <summary>Replaces a statement by one that a direct round has prepared. One that waits for a retry stays after an error.</summary>
+    /// <param name="told">The types that the client knows; null when it knows none.</param>
+    public PreparedStatement PrepareAsTold(string name, DirectText text, ToldTypes? told)
+    {
+        PreparedStatement? before = statements.Find(name);
+        try
+        {
+            statements.Remove(name);
+            PreparedStatement again = Prepare(name, text);
+            if (told is not null && DirectText.ShapeOf(again, definitions: 0) != text.Shape)
+            {
+                // Definitions have changed since the description. Bind decides whether the result still fits.
+                statements.Remove(name);
+                again = Prepare(name, new DirectText(text.Sql, told.ParameterOids));
+                again.Columns = ToldColumns(again.Columns, told);
+            }
+
+            again.Definitions = settings.InvalidatesStatements && again.Planned.Plan is { } plan ? DefinitionStamp.Of(plan) : 0;
+            return again;
+        }
+        catch when (before?.Retry is not null)
+        {
+            statements.Put(before);
+            throw;
+        }
+    }
+
     public string PrepareSql(PrepareStatement prepare)
     {
         if (statements.Contains(prepare.Name))
@@ -79,7 +108,7 @@ internal sealed class PreparedStatements(
 
     public async ValueTask<UtilityResult> ExecuteAsync(ExecuteStatement execute)
     {
-        PreparedStatement prepared = Find(execute.Name);
+        PreparedStatement prepared = Find(execute);
         await spread.FixMomentAsync().ConfigureAwait(false);
         Revalidate(WithCurrentTypes(prepared), []);
         prepared.Runs++;
@@ -88,10 +117,10 @@ internal sealed class PreparedStatements(
 
     public string Deallocate(string name) => statements.Remove(name) ? "DEALLOCATE" : throw Missing(name);
 
-    public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute.Name).Planned;
+    public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute).Planned;
 
     public Datum[] ArgumentsOf(ExecuteStatement execute) =>
-        Arguments(execute.Arguments, Find(execute.Name).ParameterTypes, $"prepared statement \"{execute.Name}\"");
+        Arguments(execute.Arguments, Find(execute).ParameterTypes, $"prepared statement \"{execute.Name}\"");
 
     /// <summary>Updates the user-defined types of the parameters: an enum may have gained a label.</summary>
     public PreparedStatement WithCurrentTypes(PreparedStatement prepared)
@@ -139,6 +168,16 @@ internal sealed class PreparedStatements(
 
         return true;
     }
+
+    private PreparedStatement Find(ExecuteStatement execute) =>
+        statements.Find(execute.Name)?.Retry is var (text, told) ? PrepareAsTold(execute.Name, text, told) : Find(execute.Name);
+
+    private ResultColumn[]? ToldColumns(IReadOnlyList<ResultColumn>? now, ToldTypes told) =>
+        (now?.Count ?? 0) != told.Columns.Count ? throw ResultColumn.TypeChanged() : now?.Zip(told.Columns, (column, old) => column with
+        {
+            Name = old.Name,
+            Type = SqlType.ByOid(old.Oid) ?? transaction.Catalog.Catalog.FindType(old.Oid) ?? throw ResultColumn.TypeChanged(),
+        }).ToArray();
 
     private static DbException Missing(string name) => new(
         SqlStates.InvalidSqlStatementName,

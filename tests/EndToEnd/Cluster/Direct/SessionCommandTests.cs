@@ -131,13 +131,15 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         });
     }
 
-    [Fact]
-    public async Task A_statement_outlives_a_time_in_which_the_home_cannot_prepare_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_statement_outlives_a_time_in_which_the_home_cannot_prepare_it(bool isRunBySql)
     {
         string t = await TablesAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         using RawClient client = await ConnectAsync(t, limit.Token);
-        byte[] run = [.. Bind("s"), .. Execute, .. Sync];
+        byte[] run = isRunBySql ? Query("EXECUTE s") : [.. Bind("s"), .. Execute, .. Sync];
         await AskAsync(client, Query($"SET search_path = own_{t}"), limit.Token);
         await AskAsync(client, [.. Parse("s", Text("SELECT n FROM only_{t} WHERE id = {key}", t)), .. Sync], limit.Token);
 
@@ -145,7 +147,50 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         Assert.Matches("^E.*42P01", await AskAsync(client, run, limit.Token));
 
         await AskAsync(client, Query($"SET search_path = own_{t}"), limit.Token);
-        Assert.Matches("^2D.*2C", await AskAsync(client, run, limit.Token));
+        Assert.Matches("(?s)^(2|T.*)D.*2C", await AskAsync(client, run, limit.Token));
+    }
+
+    /// <summary>An ORM names every column of every joined table.</summary>
+    [Theory]
+    [InlineData("", 15_000)]
+    [InlineData("s", 60_000)]
+    public async Task A_long_statement_does_not_need_the_home(string name, int length)
+    {
+        string t = await TablesAsync(), sql = Text($"{{read}} -- {new string('x', length)}", t);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await ConnectAsync(t, limit.Token);
+        await AskAsync(client, [.. Parse("s", sql), .. Sync], limit.Token);
+        byte[] run = name.Length == 0 ? Unnamed(sql) : [.. Bind(name), .. Execute, .. Sync];
+        await cluster.Processes.UntilAsync("the home hears of no statement", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            Assert.Matches("^1?2D", await AskAsync(client, run, limit.Token));
+            return await cluster.CountAtHomeAsync() == before;
+        });
+    }
+
+    /// <summary>Its request would exceed a frame, and the stream that all clients share would be closed.</summary>
+    [Fact]
+    public async Task A_batch_of_many_long_prepared_statements_is_answered()
+    {
+        string t = await TablesAsync();
+        await cluster.AtHomeAsync($"GRANT UPDATE ON {t} TO clerk_{t}");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
+        await client.LogInAsync($"raw_{t}", "Passw0rd", limit.Token);
+        string[] names = [.. Enumerable.Range(0, 300).Select(number => $"s{number}")];
+        string sql = Text($"UPDATE {{t}} SET n = n + 1 WHERE id = {{key}} -- {new string('x', 4000)}", t);
+        await AskAsync(client, [.. names.SelectMany(name => Parse(name, sql)), .. Sync], limit.Token);
+        await cluster.Processes.UntilAsync("statements are direct", async () =>
+        {
+            double before = await cluster.CountAsync();
+            await AskAsync(client, Query(Text("{read}", t)), limit.Token);
+            return await cluster.CountAsync() > before;
+        });
+
+        await AskAsync(client, [.. names.SelectMany(name => Bind(name).Concat(Execute)), .. Sync], limit.Token);
+
+        Assert.Equal(300L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 
     [Fact]
