@@ -11,7 +11,7 @@ internal abstract class FrameOutput(FrameWriter writer) : ISessionOutput
     private IReadOnlyList<ResultColumn> resultColumns = [];
     private IReadOnlyList<short> resultFormats = [];
 
-    public int PendingBytes => writer.Pending;
+    public virtual int PendingBytes => writer.Pending;
 
     protected FrameWriter Writer => writer;
 

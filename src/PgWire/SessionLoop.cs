@@ -263,7 +263,16 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         reader.Skip(length);
-        writer.Bytes(answer);
+        ReadOnlyMemory<byte> rest = answer;
+        for (; rest.Length > AnswerRoom.SmallBytes; rest = rest[AnswerRoom.SmallBytes..])
+        {
+            // The round has taken effect, so its answer must not fail for lack of the session's memory.
+            writer.Bytes(rest.Span[..AnswerRoom.SmallBytes]);
+            await _output.FlushAsync(default).ConfigureAwait(false);
+        }
+
+        writer.Bytes(rest.Span);
+        Direct.NoteSent();
         await ReadyAsync().ConfigureAwait(false);
         connection.ThrowIfEnding();
         return true;

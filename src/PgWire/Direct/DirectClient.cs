@@ -23,8 +23,14 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
 
+    /// <summary>True while it has a place in the <see cref="AnswerRoom"/>.</summary>
+    private bool hasRoom;
+
     /// <inheritdoc cref="BlockWatcher.BlockIsDue"/>
     public Action? BlockIsDue { get => watcher.BlockIsDue; set => watcher.BlockIsDue = value; }
+
+    /// <summary>False when a block cannot be handed over until the client has read an answer. It gets no large ones then.</summary>
+    public bool HandsOverWhileSending { get; init; }
 
     public DirectDraws Draws { get; } = new();
 
@@ -56,7 +62,10 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         return fixesTypes && DirectSessions.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
 
-    /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
+    /// <summary>
+    /// Returns the answer without ReadyForQuery. The caller sends it, and then calls <see cref="NoteSent"/>. After null the caller takes
+    /// the news, and the session runs the round.
+    /// </summary>
     public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
     {
         if (round.Steps.Count == 0)
@@ -102,7 +111,22 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             activity.Restore(before);
         }
 
+        if (reply.Answer is not { Length: > AnswerRoom.SmallBytes })
+        {
+            NoteSent();
+        }
+
         return reply.Answer;
+    }
+
+    /// <summary>Frees the room of the last answer.</summary>
+    public void NoteSent()
+    {
+        if (hasRoom)
+        {
+            hasRoom = false;
+            direct.LargeAnswers.GiveBack();
+        }
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -136,6 +160,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     /// <summary>Rolls the open block back.</summary>
     public void Dispose()
     {
+        NoteSent();
         activity.Dispose();
         if (Block is { } open)
         {
@@ -166,6 +191,12 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         {
             finding.GiveBack();
             return new DirectReply(AnswerFrames.Deallocated);
+        }
+
+        bool maySendLong = HandsOverWhileSending || !(InBlock || route.BeginsBlock);
+        if (route.Backoff is { MayBeLarge: true } && maySendLong && (hasRoom = direct.LargeAnswers.TryTake()))
+        {
+            route = route with { Request = route.Request with { MayBeLarge = true } };
         }
 
         RentedSession? rented = finding;

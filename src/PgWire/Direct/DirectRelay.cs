@@ -19,7 +19,7 @@ internal sealed partial class DirectRelay(
     PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, TracedRelay? traced, DirectSpans? spans)
 {
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
-    private readonly DirectClient client = new(direct, spans);
+    private readonly DirectClient client = new(direct, spans) { HandsOverWhileSending = true };
     private volatile HomeLine home = new(upstream, toClient);
 
     /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
@@ -125,7 +125,17 @@ internal sealed partial class DirectRelay(
         }
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
-        toClient.Write(answer);
+        if (answer.Length > AnswerRoom.SmallBytes)
+        {
+            // The pipe would keep a buffer of this size.
+            await toClient.WriteAsync(answer, cancel).ConfigureAwait(false);
+            client.NoteSent();
+        }
+        else
+        {
+            toClient.Write(answer);
+        }
+
         toClient.Write<byte>([(byte)'Z', 0, 0, 0, 5, (byte)status]);
         await toClient.FlushAsync(cancel).ConfigureAwait(false);
         turn.Release();

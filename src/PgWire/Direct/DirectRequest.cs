@@ -30,6 +30,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>It may commit writes. Otherwise the home repeats it after a lost answer.</summary>
     public bool MayCommit { get; init; }
 
+    /// <summary>The client's instance has a place for a large answer (<see cref="AnswerRoom"/>).</summary>
+    public bool MayBeLarge { get; init; }
+
     /// <summary>A replica may run it.</summary>
     public bool MayBeStale { get; init; }
 

@@ -18,6 +18,8 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     internal SqlCounters Counters => counters;
 
+    internal AnswerRoom LargeAnswers { get; } = new();
+
     internal RoundRouter Router { get; } = new(places, logger);
 
     /// <summary>The clients of this instance whose running or last statement is direct.</summary>

@@ -3,20 +3,28 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>Gathers the answer of a round in a rented session. Nothing goes out before the round's end, so its size is limited.</summary>
-internal sealed class HeldOutput(FrameWriter writer, RentedSession session) : FrameOutput(writer)
+internal sealed class HeldOutput(FrameWriter writer, RentedSession session, int mostBytes) : FrameOutput(writer)
 {
-    private const int MostBytes = 64 * 1024;
+    /// <summary>The bytes that the session takes for sent.</summary>
+    private int flushed;
+
+    public override int PendingBytes => Writer.Pending - flushed;
 
     /// <summary>Leaves the round to the home if its answer has become too large.</summary>
     public void CheckSize()
     {
-        if (PendingBytes > MostBytes)
+        if (Writer.Pending > mostBytes)
         {
             throw session.Refuse(HomeReason.TooLong);
         }
     }
 
-    public override ValueTask FlushAsync(CancellationToken cancel) => throw session.Refuse(HomeReason.TooLong);
+    public override ValueTask FlushAsync(CancellationToken cancel)
+    {
+        CheckSize();
+        flushed = Writer.Pending;
+        return default;
+    }
 
     /// <summary>The client's own session has to know what the client was told.</summary>
     public override void ParameterStatus(string name, string value) => throw session.Refuse(HomeReason.Command);

@@ -65,6 +65,9 @@ internal sealed class HomeClient : IDisposable
         return false;
     }
 
+    /// <inheritdoc cref="DirectClient.NoteSent"/>
+    public void NoteSent() => client.NoteSent();
+
     /// <summary>Gives the session what it has missed, and the open block.</summary>
     public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
 

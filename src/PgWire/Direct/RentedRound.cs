@@ -49,7 +49,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
 
     private async ValueTask RunMessagesAsync(FrameWriter writer)
     {
-        var output = new HeldOutput(writer, session);
+        var output = new HeldOutput(writer, session, request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes);
         var messages = new SessionMessages(session.Sql, writer, output, DirectRound.Names);
         int statements = 0;
         for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)

@@ -17,6 +17,9 @@ public sealed class DirectBackoff
     /// <summary>The same for the batches that the plan leads. Their other statements may be the ones that fail.</summary>
     public DirectBackoff InBatches => field ??= new DirectBackoff();
 
+    /// <summary>True once a run has been too long. Its answer may have been too large, so the next runs ask for more room.</summary>
+    public bool MayBeLarge { get; private set; }
+
     /// <summary>False when this run is not sent to its owner.</summary>
     public bool TryRoute()
     {
@@ -44,6 +47,7 @@ public sealed class DirectBackoff
         {
             int skipped = Math.Min(next, refusal == HomeReason.TooLong ? MostSkippedWhenLong : MostSkipped);
             (left, next) = (skipped, (skipped * 2) + 1);
+            MayBeLarge |= refusal == HomeReason.TooLong;
         }
     }
 }

@@ -26,8 +26,11 @@ internal sealed class DirectFrames(Stream stream)
     /// <summary>A MessagePack array with the version.</summary>
     public static readonly byte[] Opening = [0x91, 5];
 
-    /// <summary>Far more than a request or an answer may have.</summary>
-    private const int MostBytes = 1 << 20;
+    /// <summary>Far more than a request or a reply may have.</summary>
+    private const int MostBytes = 4 << 20;
+
+    /// <summary>A buffer that large answers have filled beyond this is given up.</summary>
+    private const int KeptBytes = 1 << 20;
 
     private const int NumberBytes = 8;
 
@@ -102,6 +105,7 @@ internal sealed class DirectFrames(Stream stream)
     {
         lock (gate)
         {
+            sending = sending.Length > KeptBytes ? new MsgPackWriter(1024) : sending;
             sending.Clear();
             (sending, gathering) = (gathering, sending);
             return isSending = sending.Length > 0;

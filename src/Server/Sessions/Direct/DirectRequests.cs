@@ -23,6 +23,7 @@ internal static class DirectRequests
             Describes = DirectValues.ReadList(ref reader, static (ref from) => from.ReadString()).FirstOrDefault(),
             OnlyDescribes = reader.ReadBoolean(),
             MayCommit = reader.ReadBoolean(),
+            MayBeLarge = reader.ReadBoolean(),
             MayBeStale = reader.ReadBoolean(),
             MayTravel = reader.ReadBoolean(),
             Settings = reader.ReadBinary() is { IsEmpty: false } settings ? settings.ToArray() : null,
@@ -60,6 +61,7 @@ internal static class DirectRequests
         writer.WriteList<string>(request.Describes is { } described ? [described] : [], static (to, name) => to.WriteString(name));
         writer.WriteBoolean(request.OnlyDescribes);
         writer.WriteBoolean(request.MayCommit);
+        writer.WriteBoolean(request.MayBeLarge);
         writer.WriteBoolean(request.MayBeStale);
         writer.WriteBoolean(request.MayTravel);
         writer.WriteBinary(request.Settings);

@@ -24,7 +24,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("other_rows", "BEGIN|INSERT INTO c_{t} VALUES ({key}, 1), ({other}, 1)"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT absent FROM {t} WHERE id = {key}"),
-        ("too_long", "SELECT repeat('x', 100000) FROM {t} WHERE id = {key}"),
+        ("too_long", "SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}"),
         ("idle", "SET idle_in_transaction_session_timeout = 9000|BEGIN|SELECT n FROM {t} WHERE id = {key}"),
         ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
     ];
