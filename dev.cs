@@ -135,7 +135,8 @@ int Test(string[] options)
     var watch = Stopwatch.StartNew();
     List<Outcome> outcomes = name == "slice" ? []
         : all ? ResumableRun(filter)
-        : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter, peers ? "ci" : "everyday"))];
+        : peers ? RunForCi(filter)
+        : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter, "everyday"))];
     if (name == "slice" || (peers && name is null))
     {
         outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 2)));
@@ -150,6 +151,13 @@ int Test(string[] options)
 
     Console.WriteLine($"{sum.Total - sum.Failed - sum.Skipped} passed, {sum.Failed} failed, {sum.Skipped} skipped");
     return sum.Failed == 0 && sum.Total > 0 ? 0 : 1;
+}
+
+// The slow tests of the first two programs use one core each, so these run together. The end-to-end tests use all cores.
+List<Outcome> RunForCi(List<string> filter)
+{
+    Outcome RunSuite((string Project, string Assembly) suite) => TestRun(suite.Project, suite.Assembly, filter, "ci");
+    return [.. Task.WhenAll(suites[..^1].Select(suite => Task.Run(() => RunSuite(suite)))).Result, RunSuite(suites[^1])];
 }
 
 // Runs long tests one at a time, in an order that the commit decides, and starts none after the given time. Of a theory it runs one row.

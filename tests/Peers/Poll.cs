@@ -15,6 +15,7 @@ internal static class Poll
     private const int ShortPause = 2, LongPause = 20;
 
     /// <summary>Throws <see cref="TimeoutException"/> if the condition is still false after <paramref name="seconds"/>.</summary>
+    /// <param name="longestPauseMs">For a costly condition: the pause grows to this, as a tenth of the time that has passed.</param>
     /// <param name="what">What is awaited, for the message. The default is the source text of the condition.</param>
     /// <param name="detail">Adds to the message, for example the tail of a log. It is called only after a timeout.</param>
     /// <param name="time">The clock of a simulation. The default is the real clock.</param>
@@ -24,9 +25,10 @@ internal static class Poll
         double seconds = Seconds,
         int pauseMs = LongPause,
         Func<string>? detail = null,
-        TimeProvider? time = null)
+        TimeProvider? time = null,
+        int longestPauseMs = 0)
     {
-        if (!await TryUntilAsync(condition, seconds, pauseMs, time))
+        if (!await TryUntilAsync(condition, seconds, pauseMs, time, longestPauseMs))
         {
             throw Late(what, seconds, detail);
         }
@@ -63,18 +65,20 @@ internal static class Poll
     }
 
     /// <summary>Returns false after a timeout, for a caller that goes on either way.</summary>
-    public static async Task<bool> TryUntilAsync(Func<Task<bool>> condition, double seconds, int pauseMs, TimeProvider? time = null)
+    public static async Task<bool> TryUntilAsync(
+        Func<Task<bool>> condition, double seconds, int pauseMs, TimeProvider? time = null, int longestPauseMs = 0)
     {
         time ??= TimeProvider.System;
         long began = time.GetTimestamp();
         while (!await condition())
         {
-            if (time.GetElapsedTime(began).TotalSeconds > seconds)
+            TimeSpan passed = time.GetElapsedTime(began);
+            if (passed.TotalSeconds > seconds)
             {
                 return false;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time);
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(pauseMs, Math.Min(passed.TotalMilliseconds / 10, longestPauseMs))), time);
         }
 
         return true;

@@ -247,7 +247,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
     /// <summary>Waits for a condition; throws with the tails of all logs when it does not come true in time.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> condition, TimeSpan? limit = null)
     {
-        await Poll.UntilAsync(condition, what, (limit ?? Patience).TotalSeconds, pauseMs: 10, () => Logs());
+        await Poll.UntilAsync(condition, what, (limit ?? Patience).TotalSeconds, pauseMs: 10, () => Logs(), longestPauseMs: 100);
     }
 
     /// <summary>Tails of all logs.</summary>
