@@ -16,8 +16,8 @@ internal sealed class ScaleOutRun(string root, int seconds, string? only)
 
     private static readonly Workload[] Workloads =
     [
-        TpccTransactions.Mix, TenantWorkloads.Transaction, PlacedTenants.Transaction, TenantWorkloads.Batch, TenantWorkloads.Procedure,
-        TenantWorkloads.Read, TenantWorkloads.Transfer,
+        TpccTransactions.Mix, TenantWorkloads.Transaction, TenantWorkloads.Repeatable, PlacedTenants.Transaction, TenantWorkloads.Batch,
+        TenantWorkloads.Procedure, TenantWorkloads.Read, TenantWorkloads.Transfer,
     ];
 
     private readonly List<LoadedCluster> singles = [];

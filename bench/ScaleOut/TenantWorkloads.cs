@@ -23,11 +23,15 @@ internal static class TenantWorkloads
     private const int Projects = 100;
 
     public static Workload Transaction { get; } = new(
-        "tenant", AddTicketAsync,
+        "tenant", client => AddTicketAsync(client, "BEGIN"),
         "SELECT count(*) FROM project LEFT JOIN (SELECT tenant, project AS id, count(*) AS n FROM ticket GROUP BY 1, 2) counted "
             + "USING (tenant, id) WHERE tickets <> coalesce(n, 0)",
         "SELECT count(*) - count(DISTINCT id) FROM ticket")
     { InModel = ModelledWork.Tenant };
+
+    /// <summary>No two clients write the same row, so none fails with 40001.</summary>
+    public static Workload Repeatable { get; } = new(
+        "repeatable", client => AddTicketAsync(client, "BEGIN ISOLATION LEVEL REPEATABLE READ"), Transaction.Conditions);
 
     /// <summary>The writes of <see cref="Transaction"/>, as an ORM saves them in one batch.</summary>
     public static Workload Batch { get; } = new(
@@ -61,10 +65,10 @@ internal static class TenantWorkloads
         $"INSERT INTO project SELECT {tenant}, id, id % 5, 0 FROM generate_series(0, {Projects - 1}) id; "
             + $"INSERT INTO credit SELECT {tenant}, id, 0 FROM generate_series(0, {Projects - 1}) id";
 
-    private static async Task AddTicketAsync(Terminal client)
+    private static async Task AddTicketAsync(Terminal client, string begin)
     {
         (int tenant, int project) = (client.Key, client.Random.Next(Projects));
-        await client.QueryAsync("BEGIN");
+        await client.QueryAsync(begin);
         await client.QueryAsync("SET LOCAL statement_timeout = '30s'");
         await client.NumberAsync(
             "SELECT quota FROM project p JOIN tariff t ON t.id = p.tariff WHERE p.tenant = $1 AND p.id = $2", tenant, project);
