@@ -107,8 +107,22 @@ public sealed class RentedSessionTests : IAsyncLifetime
         Assert.Equal(HomeReason.Command, (await RunAsync($"rollback to a; {Add}", block, new OpenTicket())).Refusal);
     }
 
+    [Fact]
+    public async Task A_block_carries_the_modes_that_are_set_before_its_first_query()
+    {
+        BlockState? block = (await RunAsync("begin", null)).Block;
+        block = (await RunAsync("set transaction isolation level repeatable read", block)).Block;
+        block = (await RunAsync("set transaction read only", block)).Block;
+
+        Assert.Equal(("repeatable read", true), (block!.Isolation, block.IsReadOnly));
+        BlockState used = block with { Parts = [new("a", 1, false)] };
+        Assert.Equal(HomeReason.Command, (await RunAsync("set transaction read write", used)).Refusal);
+    }
+
     [Theory]
-    [InlineData("set transaction read only")]
+    [InlineData("savepoint a; set transaction read only")]
+    [InlineData("set transaction isolation level serializable")]
+    [InlineData("set transaction deferrable")]
     [InlineData("commit and chain")]
     [InlineData("commit; begin isolation level serializable")]
     [InlineData("set local direct_statements = off")]
