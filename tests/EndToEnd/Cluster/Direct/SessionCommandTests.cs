@@ -147,7 +147,7 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         Assert.Matches("^E.*42P01", await AskAsync(client, run, limit.Token));
 
         await AskAsync(client, Query($"SET search_path = own_{t}"), limit.Token);
-        Assert.Matches("(?s)^(2|T.*)D.*2C", await AskAsync(client, run, limit.Token));
+        Assert.Matches(isRunBySql ? "(?s)^T.*D.*2C" : "^2D.*2C", await AskAsync(client, run, limit.Token));
     }
 
     /// <summary>An ORM names every column of every joined table.</summary>
