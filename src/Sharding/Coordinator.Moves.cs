@@ -166,7 +166,7 @@ public sealed partial class Coordinator
             home.BeginStatement();
             await moving.LockAsync(home, table.SpaceId, TableLockMode.Shared, cancel).ConfigureAwait(false);
             await look.BeginStatementAsync([new ShardAccess(table, default, NeedsView: true)], readsHome: true, cancel).ConfigureAwait(false);
-            await look.FindAsync(found, cancel).ConfigureAwait(false);
+            await look.Moves.FindAsync(found, cancel).ConfigureAwait(false);
             return found;
         }
         catch
@@ -195,7 +195,7 @@ public sealed partial class Coordinator
     /// <summary>Runs one transaction that changes a table's map.</summary>
     /// <param name="needsView">False: only the owners that the change writes to have to be there.</param>
     internal async Task<long> ChangeAsync(
-        SpreadTable table, TableLockMode mode, Func<ShardedTransaction, Task<long>> change, CancellationToken cancel, bool needsView = true)
+        SpreadTable table, TableLockMode mode, Func<RowMoves, Task<long>> change, CancellationToken cancel, bool needsView = true)
     {
         using Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using var move = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted) { ChangesMap = true };
@@ -204,7 +204,7 @@ public sealed partial class Coordinator
         if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
             throw new DbException(SqlStates.LockNotAvailable, "the table was changed concurrently", hint: "its rows may now have to stay on one replicaset");
         await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
-        long moved = await change(move).ConfigureAwait(false);
+        long moved = await change(move.Moves).ConfigureAwait(false);
         home.EndStatement();
         uint changed = table.SpaceId;
 #if PLANTED_BUGS

@@ -76,7 +76,7 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         }
     }
 
-    private static List<byte[]> Split(ReadOnlyMemory<byte> tuples) => ShardedTransaction.RowsOf(tuples.Span).ConvertAll(row => tuples[row].ToArray());
+    private static List<byte[]> Split(ReadOnlyMemory<byte> tuples) => RowPages.Split(tuples.Span).ConvertAll(row => tuples[row].ToArray());
 
     /// <param name="scale">All buckets against those of the owner.</param>
     private async Task TakeAsync(Place place, uint spaceId, double scale, bool isForced)

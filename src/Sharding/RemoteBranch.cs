@@ -262,7 +262,7 @@ internal sealed class RemoteBranch : IBranch
         if (hasTicket || answer.Outcome == WriteOutcome.Done)
             return answer;
         // 0.2.0 names the row by its bytes only
-        int refused = ShardedTransaction.RowsOf(rows.Span).FindIndex(row => rows.Span[row].SequenceEqual(answer.Tuple.Span));
+        int refused = RowPages.Split(rows.Span).FindIndex(row => rows.Span[row].SequenceEqual(answer.Tuple.Span));
         return answer with { Row = refused };
     }
 

@@ -77,7 +77,7 @@ internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<Re
     protected override void Take(Place place, BranchAnswer answer, List<int> numbers)
     {
         place.NoteLocked();
-        foreach ((int number, Range tuple) in numbers.Zip(ShardedTransaction.RowsOf(answer.Tuple.Span)))
+        foreach ((int number, Range tuple) in numbers.Zip(RowPages.Split(answer.Tuple.Span)))
         {
             Tuples[number] = answer.Tuple[tuple];
         }

@@ -16,7 +16,7 @@ internal sealed class BranchCommit(Coordinator coordinator, Transaction home, Pl
 
     public IEnumerable<string> Places => written.Select(place => place.Owner.Name);
 
-    /// <inheritdoc cref="ShardedTransaction.ChangesMap"/>
+    /// <summary>True when the transaction changes a map.</summary>
     public required bool ChangesMap { get; init; }
 
     /// <summary>The tables that it may have written.</summary>
@@ -115,7 +115,7 @@ internal sealed class BranchCommit(Coordinator coordinator, Transaction home, Pl
         }
         catch (OperationCanceledException stopped)
         {
-            throw ShardedTransaction.Unknown(stopped);
+            throw HomeCommit.Unknown(stopped);
         }
     }
 }

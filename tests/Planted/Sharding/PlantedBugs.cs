@@ -14,7 +14,7 @@ internal static class PlantedBugs
     /// <summary>S3: what is found prepared is taken for not committed.</summary>
     public static bool ForgetsPrepared { get; set; }
 
-    /// <summary>T2: a statement goes by the map of before its moment.</summary>
+    /// <summary>A statement goes by the map of before its moment.</summary>
     public static bool ReadsMapEarly { get; set; }
 
     /// <summary>What is written while rows that move are looked for is not noted.</summary>

@@ -1,0 +1,49 @@
+using Picodata.Core;
+
+namespace Picodata.Sharding;
+
+/// <summary>What a statement may read of a table.</summary>
+/// <param name="Map">The map in the statement's view.</param>
+/// <param name="Owners">The places that have a view, the coordinator's among them if it has rows.</param>
+internal sealed record TableReach(ShardMap Map, HashSet<string> Owners);
+
+/// <summary>The state of one statement of a <see cref="ShardedTransaction"/>. It stays readable until the next one begins.</summary>
+internal sealed class ShardedStatement(int number, CancellationToken cancel)
+{
+    /// <summary>Names it at the places.</summary>
+    public int Number { get; set; } = number;
+
+    public CancellationToken Cancel { get; set; } = cancel;
+
+    public bool IsRunning { get; set; }
+
+    /// <summary>By the id of the table.</summary>
+    public Dictionary<uint, TableReach> Reach { get; init; } = [];
+
+    /// <summary>The newest maps of the tables whose Write lock it holds.</summary>
+    public Dictionary<uint, ShardMap> NewestMaps { get; } = [];
+
+    /// <summary>The positions of the distribution key in the keys of indexes; null for an index that lacks a part of it.</summary>
+    public Dictionary<(uint SpaceId, uint IndexId), int[]?> KeyPositions { get; } = [];
+
+    /// <summary>What owners compute for it. They stop when it ends.</summary>
+    public List<PlaceCursor> Fragments { get; } = [];
+
+    /// <summary>Writes that were sent and not waited for.</summary>
+    public List<Task<BranchAnswer>> Unheard { get; } = [];
+
+    /// <summary>The batch of rows that it has locked last.</summary>
+    public LockBatch? Locked { get; set; }
+
+    /// <summary>The error of a batch of new rows. Nobody knows which of these are in, so no later batch can be judged.</summary>
+    public DbException? FailedBatch { get; set; }
+
+    /// <summary>The places that know that it is suspended.</summary>
+    public List<Place> SuspendedAt { get; } = [];
+
+    /// <summary>By the name of the place. Null unless its reading is measured.</summary>
+    public SortedDictionary<string, PlaceMeter>? Meters { get; set; }
+
+    /// <summary>Blocks until an owner has answered, or the statement is cancelled.</summary>
+    public T Wait<T>(Task<T> call) => (call.IsCompleted ? call : call.WaitAsync(Cancel)).GetAwaiter().GetResult();
+}

@@ -1,0 +1,85 @@
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>Locks rows of spread tables for one transaction, where the rows are (docs/internals/row-locks.md).</summary>
+internal sealed class SpreadLocks(
+    ICoordinator coordinator, Transaction local, TransactionPlaces places, StatementViews views, WriteRouter router)
+{
+    private LockClient Client => places.Locks;
+
+    private CancellationToken Cancel => places.Statement.Cancel;
+
+    /// <param name="waits">False when the caller goes on without a lock that is taken.</param>
+    public WriteResult Lock(SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLocking locking, bool waits, out ReadOnlySpan<byte> tuple)
+    {
+        tuple = default;
+        WriteResult result = router.OwnerOf(table, primaryKey, isTuple: false, out string? owner, locking);
+        if (owner is null)
+        {
+            return result;
+        }
+
+        if (owner == coordinator.Here)
+        {
+            return locking.Apply(local, table.SpaceId, primaryKey, out tuple);
+        }
+
+        using LockClient.Operation operation = Client.Begin(table.SpaceId);
+        result = Client.AtHome.LockRow(primaryKey, locking.Mode);
+        return result.Outcome == WriteOutcome.Done ? LockAt(owner, table, primaryKey.ToArray(), locking, waits, out tuple) : result;
+    }
+
+    /// <inheritdoc cref="IShardedTransaction.ShareKeys"/>
+    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        new LockBatch(local, table.SpaceId, keys, RowLocking.ForKey)
+            .Run(Client, router.ForBatch(table, isTuple: false, RowLocking.ForKey), Cancel).Wait;
+
+    /// <inheritdoc cref="IShardedTransaction.LockAllFound"/>
+    public WriteResult LockAllFound(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+    {
+        var locking = new RowLocking(mode, AsFound: true);
+        var batch = new LockBatch(local, table.SpaceId, [.. keys], locking);
+        WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, locking), Cancel);
+        (tuples, places.Statement.Locked) = (batch.Tuples, result.Outcome == WriteOutcome.Done ? batch : null);
+        return result;
+    }
+
+    /// <summary>Locks a row at another place, within an operation of the <see cref="LockClient"/>.</summary>
+    public WriteResult LockAt(string owner, SpreadTable table, byte[] key, RowLocking locking, bool waits, out ReadOnlySpan<byte> tuple)
+    {
+        Place place = Client.Admit(views.PlaceOf(owner, needsView: locking.AsFound));
+        Func<IBranch, ValueTask<BranchAnswer>> call = place.Ticket == 0 && locking.Mode < RowLockMode.NoKeyUpdate
+            ? branch => LockUpgrade.ReadSharedAsync(branch, table.SpaceId, key, locking.AsFound, places.KeepsViews)
+            : branch => branch.LockAsync(table.SpaceId, key, locking.AsFound, locking.Mode);
+        if (locking == RowLocking.ForKey)
+        {
+            router.WaitApplied(owner);
+        }
+
+        WriteResult result = Ask(place, table, call, waits, out tuple);
+        if (result.Outcome == WriteOutcome.Done)
+        {
+            place.NoteLocked();
+        }
+
+        return result;
+    }
+
+    /// <summary>Sends a request that locks one row, again after each brief wait.</summary>
+    public WriteResult Ask(
+        Place place, SpreadTable table, Func<IBranch, ValueTask<BranchAnswer>> call, bool waits, out ReadOnlySpan<byte> tuple)
+    {
+        while (true)
+        {
+            BranchAnswer answer = places.Statement.Wait(place.AnswerAsync(call));
+            tuple = answer.Outcome == WriteOutcome.Done ? answer.Tuple.Span : default;
+            if (Client.ResultOf(answer, place, table.SpaceId, waits, Cancel) is { } result)
+            {
+                return result;
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Reads rows and runs fragments for one transaction, at the places of its statement's views. <see cref="IShardedTransaction"/> documents
+/// the members.
+/// </summary>
+internal sealed class SpreadReads(
+    ICoordinator coordinator, Transaction local, TransactionPlaces places, StatementViews views, WriteRouter router)
+{
+    private ShardedStatement Statement => places.Statement;
+
+    private string Here => coordinator.Here;
+
+    public bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple)
+    {
+        TableReach seen = views.ReachOf(table);
+        string[] owners = BucketOf(table, indexId, key) is { } bucket ? [seen.Map.OwnerOf(bucket)] : [.. seen.Owners];
+        if (!owners.Contains(Here) || !local.TryGet(table.SpaceId, indexId, key, out tuple))
+        {
+            return TryGetElsewhere(owners, table.SpaceId, indexId, key.ToArray(), isLatest: false, out tuple);
+        }
+
+        MeterOf(Here)?.CountRow(tuple.Length);
+        return true;
+    }
+
+    public bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple)
+    {
+        ShardMap map = coordinator.Maps.Newest(local, table);
+        int? bucket = BucketOf(table, indexId, key);
+        string[] owners = bucket is { } only ? [map.OwnerOf(only)] : [.. map.Owners];
+        Array.ForEach(owners, router.WaitApplied);
+        if (owners.Contains(Here))
+        {
+            router.WaitForParts(table, bucket ?? SpreadTable.AllBuckets);
+            if (local.TryGetLatest(table.SpaceId, indexId, key, out tuple))
+            {
+                return true;
+            }
+        }
+
+        return TryGetElsewhere(owners, table.SpaceId, indexId, key.ToArray(), isLatest: true, out tuple);
+    }
+
+    public IndexCursor OpenCursor(SpreadTable table, uint indexId, in KeyRange range, bool descending)
+    {
+        HashSet<string> owners = views.ReachOf(table).Owners;
+        if (owners.Count == 1 && owners.Contains(Here))
+        {
+            return Counted(local.OpenCursor(table.SpaceId, indexId, in range, descending));
+        }
+
+        var copy = new KeyRange(range.From.ToArray(), range.FromInclusive, range.To.ToArray(), range.ToInclusive);
+        List<IndexCursor> cursors = [.. Others(owners).Select(owner => new PlaceCursor(
+            views.PlaceOf(owner, needsView: true), (branch, _) => branch.ScanAsync(table.SpaceId, indexId, copy, descending),
+            MeterOf(owner), Statement.Cancel))];
+        if (owners.Contains(Here))
+        {
+            cursors.Add(Counted(local.OpenCursor(table.SpaceId, indexId, in range, descending)));
+        }
+
+        return cursors.Count == 1 ? cursors[0] : new PlacesCursor(local.OrderOf(table.SpaceId, indexId), cursors, descending);
+    }
+
+    public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        Statement.Wait(new KeySearch(local, table.SpaceId, indexId).FindMissingAsync(keys, key =>
+            views.ReachOf(table).Map.OwnerOf(BucketOf(table, indexId, key.Span)!.Value) is var owner && owner != Here
+                ? views.PlaceOf(owner, needsView: true)
+                : null));
+
+    public void TryDefinition(SpreadTable table)
+    {
+        byte[] description = DefinitionTrial.Describe(local, table.SpaceId);
+        Statement.Wait(Task.WhenAll(Others(views.ReachOf(table).Owners)
+            .Select(owner => views.PlaceOf(owner, needsView: true).AskAsync(branch => branch.TryDefinitionAsync(description)))));
+    }
+
+    public bool AreTogether(IReadOnlyList<SpreadTable> tables) => OwnersOf(tables).Count() == 1
+        || (tables.All(table => table.Replicaset is null) && HaveOneMap(tables));
+
+    public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
+    {
+        string[] owners = [.. OwnersOf(tables)];
+        PlaceCursor[] elsewhere = [.. Others(owners).Select(owner => RunAt(owner, fragment, isHeld: false))];
+        return owners.Contains(Here) ? [Counted(atHome()), .. elsewhere] : elsewhere;
+    }
+
+    public ExchangePlaces? PlacesOfExchange(IReadOnlyList<SpreadTable> tables)
+    {
+        if (!HaveOneMap(tables) || !coordinator.MayExchange || !AreTogether(tables))
+        {
+            return null;
+        }
+
+        ShardMap map = views.ReachOf(tables[0]).Map;
+        List<string> names = [.. OwnersOf(tables).OrderBy(name => name != Here).ThenBy(name => name, StringComparer.Ordinal)];
+        Dictionary<string, int> numbers = names.Index().ToDictionary(place => place.Item, place => place.Index);
+        ushort[] placeOfBucket = new ushort[map.BucketCount];
+        for (int i = 0; i < placeOfBucket.Length; i++)
+        {
+            // An owner that the statement does not read has no row that could match, so any place will do for its buckets.
+            placeOfBucket[i] = (ushort)numbers.GetValueOrDefault(map.OwnerOf(i + 1), i % names.Count);
+        }
+
+        return new ExchangePlaces(names, placeOfBucket);
+    }
+
+    public IReadOnlyList<IndexCursor> Run(
+        ExchangePlaces exchange, Func<int, byte[]> fragmentFor, Func<byte[], IndexCursor> atHome, bool isHeld)
+    {
+        List<IndexCursor> cursors =
+            [.. exchange.Names.Index().Where(one => one.Item != Here).Select(one => RunAt(one.Item, fragmentFor(one.Index), isHeld))];
+        if (exchange.Names[0] == Here)
+        {
+            IndexCursor own = atHome(fragmentFor(0));
+            cursors.Insert(0, isHeld ? own : Counted(own));
+        }
+
+        return cursors;
+    }
+
+    private IEnumerable<string> Others(IEnumerable<string> owners) => owners.Where(owner => owner != Here);
+
+    private IEnumerable<string> OwnersOf(IReadOnlyList<SpreadTable> tables) =>
+        tables.SelectMany(table => views.ReachOf(table).Owners).Distinct();
+
+    private bool HaveOneMap(IReadOnlyList<SpreadTable> tables) =>
+        tables.All(table => views.ReachOf(tables[0]).Map.IsLike(views.ReachOf(table).Map));
+
+    private PlaceCursor RunAt(string owner, ReadOnlyMemory<byte> fragment, bool isHeld)
+    {
+        PlaceMeter? meter = MeterOf(owner);
+        meter?.CountSent(fragment.Length);
+        Place place = views.PlaceOf(owner, needsView: true);
+        var cursor = new PlaceCursor(place, (branch, unwanted) => branch.RunAsync(fragment, unwanted), meter, Statement.Cancel)
+        {
+            IsHeld = isHeld,
+        };
+        Statement.Fragments.Add(cursor);
+        return cursor;
+    }
+
+    private bool TryGetElsewhere(string[] owners, uint spaceId, uint indexId, byte[] key, bool isLatest, out ReadOnlySpan<byte> tuple)
+    {
+        Task<byte[]>[] answers = [.. Others(owners).Select(owner => RowAtAsync(owner, spaceId, indexId, key, isLatest))];
+        tuple = default;
+        foreach (Task<byte[]> answer in answers)
+        {
+            if (Statement.Wait(answer) is { Length: > 0 } row)
+            {
+                tuple = row;
+            }
+        }
+
+        return !tuple.IsEmpty;
+    }
+
+    private Task<byte[]> RowAtAsync(string owner, uint spaceId, uint indexId, byte[] key, bool isLatest)
+    {
+        PlaceMeter? meter = MeterOf(owner);
+        return views.PlaceOf(owner, needsView: !isLatest).AskAsync(async branch =>
+        {
+            ValueTask<ReadOnlyMemory<byte>> Get() => branch.GetAsync(spaceId, indexId, key, isLatest);
+            byte[] row = (await (meter?.MeasureAsync(Get) ?? Get()).ConfigureAwait(false)).ToArray();
+            (row.Length > 0 ? meter : null)?.CountRow(row.Length);
+            return row;
+        });
+    }
+
+    /// <summary>The bucket of a full key of an index. Null when the index lacks a part of the distribution key.</summary>
+    private int? BucketOf(SpreadTable table, uint indexId, ReadOnlySpan<byte> key)
+    {
+        if (indexId == 0)
+        {
+            return BucketHash.Of(key, table.KeyInPrimary, table.BucketCount);
+        }
+
+        if (!Statement.KeyPositions.TryGetValue((table.SpaceId, indexId), out int[]? positions))
+        {
+            IEnumerable<KeyPart> parts = local.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? [];
+            positions = table.KeyInIndex(parts.Select(part => part.Path is null ? (int)part.Field : -1));
+            Statement.KeyPositions.Add((table.SpaceId, indexId), positions);
+        }
+
+        return positions is null ? null : BucketHash.Of(key, positions, table.BucketCount);
+    }
+
+    private IndexCursor Counted(IndexCursor localRows) => MeterOf(Here)?.Count(localRows) ?? localRows;
+
+    private PlaceMeter? MeterOf(string owner) =>
+        Statement.Meters is { } meters ? meters.GetValueOrDefault(owner) ?? (meters[owner] = new(owner, coordinator.Time)) : null;
+}

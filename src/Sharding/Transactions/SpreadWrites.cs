@@ -1,0 +1,175 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Writes rows of spread tables for one transaction, each at its bucket's place. <see cref="IShardedTransaction"/> documents the members.
+/// </summary>
+internal sealed class SpreadWrites(
+    ICoordinator coordinator, Transaction local, TransactionPlaces places, StatementViews views, WriteRouter router, SpreadLocks locks)
+{
+    private ShardedStatement Statement => places.Statement;
+
+    private HomeLocks AtHome => places.Locks.AtHome;
+
+    public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple)
+    {
+        WriteResult result = router.OwnerOf(table, tuple, isTuple: true, out string? owner);
+        if (owner is null || owner == coordinator.Here)
+        {
+            return owner is null ? result : local.Insert(table.SpaceId, tuple);
+        }
+
+        using LockClient.Operation operation = places.Locks.Begin(table.SpaceId);
+        result = AtHome.LockKeys(tuple, default);
+        return result.Outcome == WriteOutcome.Done ? Write(table, owner, BranchWrite.Insert, default, tuple) : result;
+    }
+
+    public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
+    {
+#if PLANTED_BUGS
+        Statement.FailedBatch = PlantedBugs.RepeatsFailedBatch ? null : Statement.FailedBatch;
+#endif
+        if (Statement.FailedBatch is { } failed)
+        {
+            throw failed;
+        }
+
+        try
+        {
+            var batch = new InsertBatch(local, table.SpaceId, tuples);
+            WriteResult result = batch.Run(places.Locks, router.ForBatch(table, isTuple: true, default), Statement.Cancel);
+            done = batch.Done;
+            return result;
+        }
+        catch (DbException error)
+        {
+            Statement.FailedBatch = error;
+            throw;
+        }
+    }
+
+    public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
+    {
+        WriteResult result = router.OwnerOf(table, oldPrimaryKey, isTuple: false, out string? from);
+        if (from is null)
+        {
+            return result;
+        }
+
+        result = router.OwnerOf(table, newTuple, isTuple: true, out string? to);
+        if (to is null)
+        {
+            return result;
+        }
+
+        if (from == to)
+        {
+            return from == coordinator.Here
+                ? local.Update(table.SpaceId, oldPrimaryKey, newTuple)
+                : Change(table, from, BranchWrite.Update, oldPrimaryKey, newTuple);
+        }
+
+        result = locks.Lock(table, oldPrimaryKey, new RowLocking(RowLockMode.Update, AsFound: false), waits: true, out _);
+        result = result.Outcome == WriteOutcome.Done ? Insert(table, newTuple) : result;
+        return result.Outcome == WriteOutcome.Done ? Remove(table, BranchWrite.MoveOut, oldPrimaryKey) : result;
+    }
+
+    /// <param name="write">Tells those who wait for the row whether it was deleted or has gone to another place.</param>
+    public WriteResult Remove(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> primaryKey)
+    {
+        WriteResult result = router.OwnerOf(table, primaryKey, isTuple: false, out string? owner);
+        return owner is null ? result
+            : owner == coordinator.Here ? local.Delete(table.SpaceId, primaryKey)
+            : Change(table, owner, write, primaryKey, default);
+    }
+
+    public void Settle()
+    {
+        Task<BranchAnswer>[] all = [.. Statement.Unheard];
+        Statement.Unheard.Clear();
+        foreach (Task<BranchAnswer> write in all)
+        {
+            if (Statement.Wait(write).Outcome is not WriteOutcome.Done and var outcome)
+            {
+                throw new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {outcome}");
+            }
+        }
+    }
+
+    private static Func<IBranch, ValueTask<BranchAnswer>> CallOf(BranchWrite write, SpreadTable table, byte[] key, byte[] tuple) =>
+        branch => branch.WriteAsync(write, table.SpaceId, key, tuple);
+
+    private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        var own = new MsgPackWriter(32);
+        BucketKeys.WriteKey(own, table, tuple);
+        return key.SequenceEqual(own.WrittenSpan);
+    }
+
+    /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>
+    private WriteResult Change(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        using LockClient.Operation operation = places.Locks.Begin(table.SpaceId);
+        return AtHome.AreAsked && LockChangeAtHome(table, owner, key, tuple) is { Outcome: not WriteOutcome.Done } obstacle
+            ? obstacle
+            : Write(table, owner, write, key, tuple);
+    }
+
+    private WriteResult LockChangeAtHome(SpreadTable table, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        RowLockMode mode = !tuple.IsEmpty && KeepsKey(table, key, tuple) ? RowLockMode.NoKeyUpdate : RowLockMode.Update;
+        WriteResult result = AtHome.LockRow(key, mode);
+        ReadOnlySpan<byte> old = default;
+        if (result.Outcome == WriteOutcome.Done && HasOtherUniqueKeys(table))
+        {
+            result = locks.LockAt(owner, table, key.ToArray(), new RowLocking(mode, AsFound: false), waits: true, out old);
+        }
+
+        return result.Outcome == WriteOutcome.Done ? AtHome.LockKeys(tuple, old) : result;
+    }
+
+    /// <summary>A branch without a ticket may run 0.2.0. It takes updates one by one, and its waiters are at the home.</summary>
+    private WriteResult Write(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        Place place = places.Locks.Admit(views.PlaceOf(owner, needsView: false));
+        write = write == BranchWrite.MoveOut && place.Ticket == 0 ? BranchWrite.Delete : write;
+        WriteResult result = default;
+        if (!IsCertain(table, write, key, tuple))
+        {
+            result = locks.Ask(place, table, CallOf(write, table, key.ToArray(), tuple.ToArray()), waits: true, out _);
+        }
+        else if (place.Ticket == 0)
+        {
+            Statement.Unheard.Add(place.AskAsync(CallOf(write, table, key.ToArray(), tuple.ToArray())));
+        }
+        else if (place.Queue(write, table.SpaceId, key, tuple) is { } call)
+        {
+            Statement.Unheard.Add(call);
+        }
+
+        if (result.Outcome == WriteOutcome.Done)
+        {
+            place.CountWrites(1);
+        }
+
+        if (Statement.Unheard.Count >= coordinator.MostUnheardWrites)
+        {
+            Settle();
+        }
+
+        return result;
+    }
+
+    /// <summary>True when the row is locked, and the write needs no other lock. So only an error can come of it.</summary>
+    private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
+        write != BranchWrite.Insert && Statement.Locked is { } locked && locked.SpaceId == table.SpaceId
+        && (write == BranchWrite.Update ? locked.CoversUpdate(key, tuple)
+            : !HasOtherUniqueKeys(table) && locked.Covers(key, RowLockMode.Update));
+
+    private bool HasOtherUniqueKeys(SpreadTable table) =>
+        local.Schema.Space(table.SpaceId)!.Indexes.Any(index => index.IsUnique && index.Id != 0);
+}
