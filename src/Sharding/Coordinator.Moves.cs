@@ -5,7 +5,7 @@ using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
-/// <summary>Moving buckets (docs/internals/sharding.md): ordinary transactions, so that there is nothing to repair when anybody dies.</summary>
+/// <summary>Moving buckets (docs/internals/buckets.md): ordinary transactions, so that there is nothing to repair when anybody dies.</summary>
 public sealed partial class Coordinator
 {
     private readonly MoverLocks moving;
@@ -64,6 +64,12 @@ public sealed partial class Coordinator
                 cancel).ConfigureAwait(false);
             found.Forget(buckets);
             return new MovedBuckets(rows, keptOut);
+        }
+        catch (DbException unknown) when (unknown.SqlState == SqlStates.StatementCompletionUnknown)
+        {
+            // The buckets may have a new owner, where no claim keeps their keys complete.
+            LetGo();
+            throw;
         }
         finally
         {
@@ -155,12 +161,8 @@ public sealed partial class Coordinator
             {
                 await moving.LockAsync(writers, table.SpaceId, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
 
-                // Only the home notes new rows, so the sources must leave their writes to it.
-                HashSet<string> sources = [.. found.Buckets.Select(Maps.Newest(writers, table).OwnerOf)];
-#if PLANTED_BUGS
-                sources = PlantedBugs.WritesMovingTable ? [] : sources;
-#endif
-                found.KeepUntilEnd(Leases.Book.Open(ClaimKind.Writes, table.SpaceId, sources.Contains));
+                // Only the home notes new rows, so the sources must leave the writes of these buckets to it.
+                found.KeepUntilEnd(Leases.ClaimBuckets(table.SpaceId, Maps.Newest(writers, table), found.Buckets));
             }
             using var look = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted);
             home.BeginStatement();

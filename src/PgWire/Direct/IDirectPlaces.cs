@@ -31,12 +31,13 @@ public interface IDirectPlaces
     /// <summary>The primary of some replicaset with rows, other than the home. Null when there is none.</summary>
     DirectOwner? AnyOwner { get; }
 
-    /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
-    DirectOwner? OwnerOf(string tier, int bucket);
+    /// <summary>Who has a bucket of a table, as far as is known here. Null when that is the home, or has no primary.</summary>
+    /// <param name="finder">Its session keeps this instance's copy of the table's map open.</param>
+    DirectOwner? OwnerOf(SpreadTable table, int bucket, KeyFinder finder);
 
     /// <summary>
     /// Who should coordinate a statement that reads all buckets of a tier: this instance if it has some, and otherwise another owner.
-    /// Null when the home has some, or when one is being moved or has no primary.
+    /// Null when the home has some or is getting some, and when one has no primary.
     /// </summary>
     DirectOwner? CoordinatorOf(string tier);
 

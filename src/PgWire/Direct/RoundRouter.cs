@@ -154,7 +154,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             IReadOnlyList<ShardAccess> several = its is not null || statement is { DrawsKey: true, Drawn: null }
                 ? []
                 : keys.AccessesOf(statement);
-            DirectOwner? found = its is { } only ? OwnerOf(statement.Tables[0], only) : OwnerOf(several);
+            DirectOwner? found = its is { } only ? OwnerOf(keys, statement.Tables[0], only) : OwnerOf(keys, several);
             refusal ??= found is not null ? null
                 : its is null && (several.Count == 0 || several.Any(access => access.IsUnkeyed)) ? HomeReason.NoKey
                 : HomeReason.HomeBucket;
@@ -204,16 +204,16 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         : LastOwnerOf(block) ?? places.Nearest ?? (keys.HasCalls ? places.AnyOwner : null);
 
     /// <summary>This instance if it has one of the buckets, and otherwise the first one's owner. Null if the home has one.</summary>
-    private DirectOwner? OwnerOf(IReadOnlyList<ShardAccess> accesses)
+    private DirectOwner? OwnerOf(KeyFinder keys, IReadOnlyList<ShardAccess> accesses)
     {
-        DirectOwner?[] owners = [.. accesses.Select(access => OwnerOf(access.Table, access.Bucket))];
+        DirectOwner?[] owners = [.. accesses.Select(access => OwnerOf(keys, access.Table, access.Bucket))];
         return owners.Contains(null) ? null : Array.Find(owners, owner => owner!.IsHere) ?? owners.FirstOrDefault();
     }
 
-    private DirectOwner? OwnerOf(SpreadTable table, int bucket) =>
+    private DirectOwner? OwnerOf(KeyFinder keys, SpreadTable table, int bucket) =>
         table.Replicaset is { } placed ? places.PrimaryOf(placed)
         : bucket == SpreadTable.AllBuckets ? places.CoordinatorOf(table.Tier)
-        : places.OwnerOf(table.Tier, bucket);
+        : places.OwnerOf(table, bucket, keys);
 
     private DirectOwner? LastOwnerOf(BlockState? block) => block?.Parts is [.., var last] ? places.Find(last.Owner) : null;
 }

@@ -132,9 +132,10 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         PlantedBugs.WritesOtherBucket ||
 #endif
         transaction.WriteCount == first
-        || Reign.Buckets.BucketsOf(transaction, first).All(write => Coordinated is null
-            ? Admits(write.SpaceId, write.Bucket, writes: true)
-            : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket));
+        || Reign.Buckets.BucketsOf(transaction, first).All(write => !view.IsClaimed(write.SpaceId, write.Bucket)
+            && (Coordinated is null
+                ? Admits(write.SpaceId, write.Bucket, writes: true)
+                : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket)));
 
     public ValueTask<long?> CommitAsync(Transaction transaction) => Coordinated?.CommitAsync(transaction) ?? CommitHereAsync(transaction);
 

@@ -18,6 +18,9 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
     /// <summary>For each global table, the last of the <see cref="States"/> that has brought an announcement of its rows.</summary>
     public ImmutableDictionary<uint, long> AnnouncedRows { get; private set; } = ImmutableDictionary<uint, long>.Empty;
 
+    /// <summary>The claims of <see cref="ClaimKind.Buckets"/>.</summary>
+    public Claim[] Buckets => [.. held.Values.Select(one => one.Claim).Where(claim => claim.Kind == ClaimKind.Buckets)];
+
     /// <summary>The claims that wait for transactions here, with their waits.</summary>
     public IEnumerable<(long Id, Task Wait)> Waiting =>
         held.Values.Where(one => one.Wait is { IsCompleted: false }).Select(one => (one.Claim.Id, one.Wait!));
@@ -72,7 +75,7 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
             return;
         }
 #endif
-        if (one.Claim.Kind is ClaimKind.Change or ClaimKind.Rows)
+        if (one.Claim.Kind is not (ClaimKind.Writes or ClaimKind.Whole))
         {
             return;
         }
@@ -94,7 +97,7 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
         /// <summary>The last of the <see cref="States"/> that has listed it.</summary>
         public long LastState { get; set; }
 
-        /// <summary>Null for an announcement, and while the table is not here.</summary>
+        /// <summary>Null for a claim that locks nothing, and while the table is not here.</summary>
         public Transaction? Holder { get; set; }
 
         public Task? Wait { get; set; }

@@ -86,7 +86,7 @@ internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
 
     private void Show(LeaseView next)
     {
-        (LeaseView last, now) = (now, next with { AnnouncedRows = claims.AnnouncedRows });
+        (LeaseView last, now) = (now, next with { AnnouncedRows = claims.AnnouncedRows, Buckets = claims.Buckets });
         last.Outdated.SetResult();
     }
 }
@@ -112,6 +112,23 @@ internal sealed record LeaseView(LeasePeriod? Period, long AskedAt, Dictionary<(
 
     /// <inheritdoc cref="HeldClaims.AnnouncedRows"/>
     public ImmutableDictionary<uint, long> AnnouncedRows { get; init; } = ImmutableDictionary<uint, long>.Empty;
+
+    /// <inheritdoc cref="HeldClaims.Buckets"/>
+    public Claim[] Buckets { get; init; } = [];
+
+    /// <summary>True when the home has to note the new rows of a bucket, because it is going to move.</summary>
+    public bool IsClaimed(uint spaceId, int bucket)
+    {
+        foreach (Claim claim in Buckets)
+        {
+            if (claim.Covers(spaceId, bucket))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>The timestamp of an announcement that concerns a table, or all tables for 0. Null when none stands.</summary>
     public long? AnnouncementOf(uint spaceId) =>

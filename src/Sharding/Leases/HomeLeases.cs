@@ -105,6 +105,34 @@ public sealed class HomeLeases : ITableClaimer
             [.. tables.Select(table => Book.Open(kind, table, concerns, endsPeriod: kind == ClaimKind.Change))];
     }
 
+    /// <summary>
+    /// Keeps the owners of some buckets from writing them, until the result is disposed of. The caller holds the table's ShareWrite lock.
+    /// No ticket outlasts the claim of that lock, and each later one has these claims.
+    /// </summary>
+    /// <param name="buckets">In ascending order.</param>
+    internal IDisposable ClaimBuckets(uint spaceId, ShardMap map, IEnumerable<int> buckets)
+    {
+        List<BucketRange> ranges = [];
+        foreach (int bucket in buckets)
+        {
+            if (ranges is [.., var last] && last.Last + 1 == bucket && last.Owner == map.OwnerOf(bucket))
+            {
+                ranges[^1] = last with { Last = bucket };
+            }
+            else
+            {
+                ranges.Add(new BucketRange(bucket, bucket, map.OwnerOf(bucket)));
+            }
+        }
+
+#if PLANTED_BUGS
+        ranges = PlantedBugs.WritesMovingTable ? [] : ranges;
+#endif
+        ClaimGroup claims = [.. ranges.Select(range =>
+            Book.Open(new Claim(0, ClaimKind.Buckets, spaceId, range.First, range.Last), name => name == range.Owner, endsPeriod: false))];
+        return claims;
+    }
+
     /// <summary>Completes when each transaction that writes these tables at a holder now has ended, or has been adopted.</summary>
     internal async Task DrainAsync(IEnumerable<uint> tables, CancellationToken cancel)
     {

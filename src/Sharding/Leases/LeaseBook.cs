@@ -101,11 +101,15 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
 
     /// <param name="concerns">Tells the replicasets that get the claim; null for all.</param>
     /// <param name="endsPeriod">False when its end changes nothing for statements on other tables.</param>
-    public OpenClaim Open(ClaimKind kind, uint spaceId, Predicate<string>? concerns = null, bool endsPeriod = true)
+    public OpenClaim Open(ClaimKind kind, uint spaceId, Predicate<string>? concerns = null, bool endsPeriod = true) =>
+        Open(new Claim(0, kind, spaceId), concerns ?? (_ => true), endsPeriod);
+
+    /// <param name="claim">It gets its id here.</param>
+    public OpenClaim Open(Claim claim, Predicate<string> concerns, bool endsPeriod)
     {
         lock (gate)
         {
-            var open = new OpenClaim(this, new Claim(++lastClaim, kind, spaceId), concerns ?? (_ => true)) { EndsPeriod = endsPeriod };
+            var open = new OpenClaim(this, claim with { Id = ++lastClaim }, concerns) { EndsPeriod = endsPeriod };
             claims.Add(open);
             open.Missing.AddRange(Wake(open).Where(holder => holder.Expiry is not null).Select(holder => holder.Replicaset));
             open.Excuse(null);

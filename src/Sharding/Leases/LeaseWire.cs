@@ -63,10 +63,30 @@ internal enum ClaimKind
 
     /// <summary>An announcement: rows of a global table are changing, so no statement may read it.</summary>
     Rows = 4,
+
+    /// <summary>None may write some buckets of the table. It locks nothing, so a claim of <see cref="Writes"/> precedes it.</summary>
+    Buckets = 5,
 }
 
 /// <param name="Id">Grows within a reign of the home, and differs from those of other reigns.</param>
-internal readonly record struct Claim(long Id, ClaimKind Kind, uint SpaceId);
+/// <param name="First">With <paramref name="Last"/>, the range of a claim of <see cref="ClaimKind.Buckets"/>.</param>
+internal readonly record struct Claim(long Id, ClaimKind Kind, uint SpaceId, int First = 0, int Last = 0)
+{
+    public static Claim Read(ref MsgPackReader reader) =>
+        new(reader.ReadInt64(), (ClaimKind)reader.ReadInt64(), reader.ReadUInt32(), (int)reader.ReadInt64(), (int)reader.ReadInt64());
+
+    public void Write(MsgPackWriter body)
+    {
+        foreach (long number in (ReadOnlySpan<long>)[Id, (long)Kind, SpaceId, First, Last])
+        {
+            body.WriteInt64(number);
+        }
+    }
+
+    /// <param name="bucket">It may be <see cref="Sql.SpreadTable.AllBuckets"/>.</param>
+    public bool Covers(uint spaceId, int bucket) =>
+        spaceId == SpaceId && (bucket == Sql.SpreadTable.AllBuckets || (First <= bucket && bucket <= Last));
+}
 
 /// <summary>All that a holder has to know. Each state replaces the earlier ones, so none can be missed.</summary>
 /// <param name="Granted">The timestamp of the last ASK of this stream that was granted; null for none.</param>
@@ -83,7 +103,7 @@ internal sealed record LeaseState(long? Granted, long Version, long Period, long
         var state = new LeaseState(granted, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), claims);
         while (!reader.AtEnd)
         {
-            claims.Add(new Claim(reader.ReadInt64(), (ClaimKind)reader.ReadInt64(), reader.ReadUInt32()));
+            claims.Add(Claim.Read(ref reader));
         }
 
         return state;
@@ -97,9 +117,7 @@ internal sealed record LeaseState(long? Granted, long Version, long Period, long
         body.WriteInt64(LastClaim);
         foreach (Claim claim in Claims)
         {
-            body.WriteInt64(claim.Id);
-            body.WriteInt64((long)claim.Kind);
-            body.WriteUInt64(claim.SpaceId);
+            claim.Write(body);
         }
     }
 }

@@ -24,17 +24,41 @@ public sealed class LeaseTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task The_source_of_a_move_only_reads_while_the_mover_keeps_the_keys()
+    public async Task A_source_writes_all_buckets_but_those_whose_keys_the_mover_keeps()
     {
         await using SpreadBank bank = await StartAsync();
-        await bank.Coordinator.MoveAsync(Table, [Bucket == 3 ? 6 : 3], next: [Bucket], "home", CancellationToken.None);
+        int moved = Bucket == 3 ? 6 : 3;
+        long staying = Enumerable.Range(1, 1000).First(key => BucketOf(key) is var its && its % 3 == 0 && its != Bucket && its != moved);
+        await bank.Coordinator.MoveAsync(Table, [moved], next: [Bucket], "home", CancellationToken.None);
 
         await UntilDirectAsync(bank);
-        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, WestKey, rows => Lock(rows, WestKey)), pauseMs: 1);
-        await NeverDirectAsync(bank, rows => Lock(rows, Key));
+        foreach (long key in (long[])[WestKey, staying])
+        {
+            await Poll.UntilAsync(
+                () => bank.TryDirectlyAsync(Table, key, rows => rows.Insert(Table.SpaceId, TestTables.Tuple(key, 0))), pauseMs: 1);
+        }
+
+        await NeverDirectAsync(bank, Insert);
 
         bank.Coordinator.EndMoves();
-        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Key, rows => Lock(rows, Key)), pauseMs: 1);
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Key, Insert), pauseMs: 1);
+    }
+
+    [Fact]
+    public async Task The_keys_are_listed_again_after_a_move_with_an_unknown_outcome()
+    {
+        await using SpreadBank bank = await StartAsync();
+        long changes = bank.Coordinator.MapChanges;
+        bank.Home.SetAnswerGate(new FailingGate(() => bank.Coordinator.MapChanges > changes));
+        DbException unknown =
+            await Assert.ThrowsAsync<DbException>(() => bank.Coordinator.MoveAsync(Table, [Bucket], "west", CancellationToken.None));
+        Assert.Equal(SqlStates.StatementCompletionUnknown, unknown.SqlState);
+        bank.Home.SetAnswerGate(null);
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Key, Insert), "the new owner writes the bucket", pauseMs: 1);
+
+        await bank.MoveAsync(Table, "east", bucket => bucket == Bucket);
+
+        Assert.Contains(Key, EastOf(bank).Rows(Table.SpaceId).Keys);
     }
 
     [Fact]
@@ -311,6 +335,14 @@ public sealed class LeaseTests
     {
         Task<bool> IsDirect() => bank.TryDirectlyAsync(Table, Key, body ?? (_ => default));
         Assert.False(await Poll.TryUntilAsync(IsDirect, (bank.FailoverTime * 10).TotalSeconds, pauseMs: 1));
+    }
+
+    private sealed class FailingGate(Func<bool> hasFailed) : IAnswerGate
+    {
+        public bool IsOpen => !hasFailed();
+
+        public ValueTask WaitOpenAsync(CancellationToken cancel) =>
+            throw new DbException(SqlStates.StatementCompletionUnknown, "the primary is cut off");
     }
 
     private sealed class ClosedGate : IAnswerGate

@@ -18,7 +18,7 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.BlockOutlivesLease)] = new DirectBlockTests().A_block_whose_lease_has_run_out_is_neither_committed_nor_adopted,
         [nameof(PlantedBugs.ConfirmsWithoutLock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
         [nameof(PlantedBugs.AcceptsOldDefinitions)] = new LeaseTests().No_statement_begins_before_the_owner_has_what_was_announced,
-        [nameof(PlantedBugs.WritesMovingTable)] = new LeaseTests().The_source_of_a_move_only_reads_while_the_mover_keeps_the_keys,
+        [nameof(PlantedBugs.WritesMovingTable)] = new LeaseTests().A_source_writes_all_buckets_but_those_whose_keys_the_mover_keeps,
         [nameof(PlantedBugs.MovesUnannounced)] = new LeaseTests().The_source_of_a_move_does_not_read_by_its_old_map,
         [nameof(PlantedBugs.GivesUnsyncedValues)] = new SharedSequenceTests().No_value_comes_again_after_the_home_has_lost_its_power,
         [nameof(PlantedBugs.KeepsOldRange)] = new SharedSequenceTests().A_range_outlasts_a_change_but_not_a_setval,

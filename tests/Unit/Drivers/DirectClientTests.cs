@@ -165,7 +165,7 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         public DirectOwner? AnyOwner => null;
 
-        public DirectOwner OwnerOf(string tier, int bucket) => Find("a");
+        public DirectOwner OwnerOf(SpreadTable table, int bucket, KeyFinder finder) => Find("a");
 
         public DirectOwner CoordinatorOf(string tier) => Find("a");
 

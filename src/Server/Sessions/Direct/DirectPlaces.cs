@@ -15,11 +15,12 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     private static readonly TimeSpan DialPatience = TimeSpan.FromMilliseconds(200);
 
     private readonly ConcurrentDictionary<string, (Task<DirectLine?> Line, long DialledAt)> lines = new(StringComparer.Ordinal);
+    private readonly MapCopies maps = new();
     private volatile Owners? owners;
 
     public bool MaySpread => Now?.MaySpread == true;
 
-    public bool IsSpread => Now is { Buckets.Count: > 0 } or { Placed.Count: > 0 };
+    public bool IsSpread => Now is { Tiers.Count: > 0 } or { Placed.Count: > 0 };
 
     public DirectOwner? Nearest => Now!.Nearest;
 
@@ -38,9 +39,14 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     /// <summary>Null before the instance has a catalog.</summary>
     private Owners? Now => member.CatalogIfOpen?.Image is not { } image ? null : owners is { } known && ReferenceEquals(known.Image, image) ? known : owners = Look(image);
 
-    public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
+    public DirectOwner? OwnerOf(SpreadTable table, int bucket, KeyFinder finder) =>
+        Now!.Tiers.GetValueOrDefault(table.Tier)?.Of(bucket) switch
+        {
+            { IsMoving: true } => maps.OwnerOf(finder.Database, table, bucket) is { } replicaset ? Find(replicaset) : null,
+            var settled => settled?.Owner,
+        };
 
-    public DirectOwner? CoordinatorOf(string tier) => Now!.Coordinators.GetValueOrDefault(tier);
+    public DirectOwner? CoordinatorOf(string tier) => Now!.Tiers.GetValueOrDefault(tier)?.Coordinator;
 
     public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
 
@@ -58,24 +64,17 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         ClusterModel model = ClusterModel.From(image);
         var primaries = model.Replicasets.Keys.Select(Locate).OfType<DirectOwner>()
             .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
-        var buckets = new Dictionary<string, DirectOwner?[]>(StringComparer.Ordinal);
-
-        // A home of 0.2.0 could not take a block's savepoints and settings over.
-        bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
-        foreach (BucketRow row in model.Buckets.Where(row => isUpgraded && row.TargetReplicaset is null))
-        {
-            if (primaries.GetValueOrDefault(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
-            {
-                DirectOwner?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new DirectOwner?[tier.BucketCount]);
-                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(owner);
-            }
-        }
-
         bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
         var placed = primaries.Where(primary => model.HasPlacedTables(primary.Key)).ToDictionary(StringComparer.Ordinal);
         InstanceRow? self = member.SelfIfKnown;
         DirectOwner? nearest = self is null ? null : primaries.GetValueOrDefault(self.ReplicasetName);
-        return new Owners(image, maySpread, primaries, buckets, placed, nearest, new(model, self));
+
+        // A home of 0.2.0 could not take a block's savepoints and settings over.
+        bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
+        var tiers = model.Buckets.GroupBy(row => row.Tier).Where(rows => isUpgraded && model.Tiers.ContainsKey(rows.Key))
+            .Select(rows => KeyValuePair.Create(rows.Key, new TierOwners(model.Tiers[rows.Key], rows, primaries, nearest)))
+            .Where(tier => tier.Value.Holders.Length > 0).ToDictionary(StringComparer.Ordinal);
+        return new Owners(image, maySpread, primaries, tiers, placed, nearest, new(model, self));
 
         DirectOwner? Locate(string replicaset) =>
             replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
@@ -124,19 +123,15 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     }
 
     /// <param name="All">For each replicaset but the home, what <see cref="Find"/> gives.</param>
-    /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
+    /// <param name="Tiers">Those with buckets at other replicasets than the home.</param>
     /// <param name="Placed">For each replicaset with placed tables, what <see cref="PrimaryOf"/> gives.</param>
     private sealed record Owners(
-        CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner> All, Dictionary<string, DirectOwner?[]> Buckets,
+        CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner> All, Dictionary<string, TierOwners> Tiers,
         Dictionary<string, DirectOwner> Placed, DirectOwner? Nearest, ReplicaChoice Replicas)
     {
         /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
         public DirectOwner? Any { get; } =
-            Buckets.Values.SelectMany(all => all).Concat(Placed.Values).OfType<DirectOwner>().Distinct().Shuffle().FirstOrDefault();
-
-        /// <summary>What <see cref="CoordinatorOf"/> gives. Other owners are chosen by chance too.</summary>
-        public Dictionary<string, DirectOwner> Coordinators { get; } = Buckets.Where(tier => !tier.Value.Contains(null)).ToDictionary(
-            tier => tier.Key, tier => tier.Value.Contains(Nearest) ? Nearest! : tier.Value.Distinct().Shuffle().First()!);
+            Tiers.Values.SelectMany(tier => tier.Holders).Concat(Placed.Values).Distinct().Shuffle().FirstOrDefault();
 
         public bool Include(string address) => Replicas.Includes(address) || All.Values.Any(known => known.Address == address);
     }

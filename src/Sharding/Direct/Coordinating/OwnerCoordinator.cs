@@ -35,7 +35,7 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
 
     public Owner Owner(string name) => peers.Owner(name);
 
-    /// <summary>The mover claims the table at the sources of its keys, so their parts cannot write it.</summary>
+    /// <summary>The mover claims the buckets of its keys at their owners, so no part can write them.</summary>
     public BucketKeys? KeysOf(uint spaceId) => null;
 
     public async ValueTask<Place> BeginAsync(string owner, IsolationLevel isolation, CancellationToken cancel) => peers.IsHome(owner)

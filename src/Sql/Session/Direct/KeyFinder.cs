@@ -45,6 +45,9 @@ public sealed class KeyFinder
     /// <summary>Where the session's database is placed; null when it is not.</summary>
     public string? DatabasePlace => core.Transaction.Catalog.Catalog.Database.Replicaset;
 
+    /// <summary>This instance's own. It is open until the session is given back.</summary>
+    public Storage.Database Database => core.Engine.Database;
+
     /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known.</summary>
     /// <param name="name">That of a named prepared statement; else null.</param>
     public async ValueTask<HomeReason?> AddAsync(DirectText text, string? name)
