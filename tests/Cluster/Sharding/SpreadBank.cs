@@ -268,14 +268,16 @@ internal sealed class SpreadBank : IAsyncDisposable
     }
 
     /// <param name="keepsKeys">As the mover does between two moves.</param>
+    /// <param name="next">Further buckets whose keys are listed.</param>
     /// <returns>False when it has not come to its turn in so many tries.</returns>
-    public async Task<bool> MoveAsync(SpreadTable table, string place, Func<int, bool> which, bool keepsKeys = false, int tries = int.MaxValue)
+    public async Task<bool> MoveAsync(
+        SpreadTable table, string place, Func<int, bool> which, bool keepsKeys = false, int tries = int.MaxValue, int[]? next = null)
     {
         for (; tries > 0; tries--)
         {
             try
             {
-                await coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount).Where(which)], place, CancellationToken.None);
+                await coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount).Where(which)], next ?? [], place, CancellationToken.None);
                 if (!keepsKeys)
                     coordinator.EndMoves();
                 return true;
@@ -297,6 +299,20 @@ internal sealed class SpreadBank : IAsyncDisposable
         await Poll.UntilAsync(() => Places.Values.All(place => place.Database.PreparedTransactions().Count == 0), $"{when}: something is prepared still", seconds: 20, time: Surroundings.Time);
         var all = new SortedDictionary<long, long>(Places.Values.SelectMany(place => TestTables.Read(place.Database, Table)).Concat(TestTables.Read(home, Table)).ToDictionary());
         Assert.Equal(rows, all);
+        Array.ForEach(Tables, table => CheckPlaces(table, when));
+    }
+
+    /// <summary>S1. A scan also finds a row that a move has left behind, but a search by its key does not.</summary>
+    private void CheckPlaces(SpreadTable table, string when)
+    {
+        IReadOnlyList<(int Last, string Owner)> ranges = coordinator.RangesOf(table);
+        foreach ((string name, Database rows) in Places.Select(place => (place.Key, place.Value.Database)).Append((coordinator.Home, home)))
+        {
+            using DatabaseImage image = rows.OpenImage();
+            int[] astray = [.. BankBackups.Read(image)(table.SpaceId).Select(row => BucketHash.Of(row, table.KeyFields, table.BucketCount))
+                .Where(bucket => ranges.First(range => bucket <= range.Last).Owner != name)];
+            Assert.True(astray.Length == 0, $"{when}: {name} has rows of table {table.SpaceId} in buckets {string.Join(' ', astray)}");
+        }
     }
 
     /// <summary>Transfers that clients know to be committed.</summary>

@@ -73,6 +73,13 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     {
         using CancellationTokenSource end = new(), kill = new();
         int own = ((seed * 1000) + round) * 10;
+        Move last = ChooseMove();
+        if (random.Next(2) == 0)
+        {
+            // As the mover does, this lists the keys long before most of them move. Clients write these buckets meanwhile.
+            await bank.MoveAsync(last.Table, last.Place, bucket => bucket == last.Buckets[0], keepsKeys: true, MoveTries, last.Buckets);
+            last = last with { Buckets = last.Buckets[1..] };
+        }
         Task[] clients =
         [
             .. Enumerable.Range(0, Payers).Select(i => Task.Run(() => bank.TransferAsync(own + i, end.Token, kill.Token))),
@@ -93,7 +100,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         string when = $"seed {seed}, round {round}, ";
         try
         {
-            when += await SufferAsync(clients, end, kill) ? "a new reign" : "the same reign";
+            when += await SufferAsync(clients, last, end, kill) ? "a new reign" : "the same reign";
         }
         catch (Exception failure)
         {
@@ -107,7 +114,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     }
 
     /// <summary>Troubles come, and the clients end. True when the home has a new reign.</summary>
-    private async Task<bool> SufferAsync(Task[] clients, CancellationTokenSource end, CancellationTokenSource kill)
+    private async Task<bool> SufferAsync(Task[] clients, Move last, CancellationTokenSource end, CancellationTokenSource kill)
     {
         bool losesHome = random.Next(3) == 0;
         for (int trouble = random.Next(1, 4); trouble > 0; trouble--)
@@ -123,7 +130,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         if (losesHome)
             await kill.CancelAsync();
         else
-            await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
+            await MoveAsync(last, LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
         await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60), Surroundings.Time);
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
@@ -137,15 +144,17 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             await random.GetItems([.. bank.Places.Values], 1)[0].SufferAsync(random);
             return;
         }
-        await MoveAsync(MoveTries);
+        await MoveAsync(ChooseMove(), MoveTries);
     }
 
-    private async Task MoveAsync(int tries)
-    {
-        int first = random.Next(1, 20);
-        SpreadTable table = random.GetItems(SpreadBank.Tables, 1)[0];
-        moves += await bank.MoveAsync(table, random.GetItems(["home", .. bank.Places.Keys], 1)[0], bucket => bucket >= first && bucket < first + 4, tries: tries) ? 1 : 0;
-    }
+    private Move ChooseMove() => new(
+        random.GetItems(SpreadBank.Tables, 1)[0], [.. Enumerable.Range(random.Next(1, 20), 4)],
+        random.GetItems(["home", .. bank.Places.Keys], 1)[0]);
+
+    private async Task MoveAsync(Move move, int tries) =>
+        moves += await bank.MoveAsync(move.Table, move.Place, move.Buckets.Contains, tries: tries) ? 1 : 0;
+
+    private sealed record Move(SpreadTable Table, int[] Buckets, string Place);
 }
 
 /// <summary>The shape of a run of <see cref="SpreadChaos"/>.</summary>
