@@ -9,7 +9,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>The client's warehouse or tenant.</summary>
     public int Key => key;
 
-    public Random Random { get; } = new(key);
+    public Random Random { get; init; } = new(key);
 
     public long RoundTrips { get; private set; }
 
@@ -39,8 +39,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
         {
             try
             {
-                Begun++;
-                await workload.Run(this);
+                await RunAsync(workload);
                 Transactions++;
             }
             catch (PostgresException conflict) when (conflict.SqlState is "40001" or "40P01")
@@ -49,6 +48,13 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
                 Conflicts++;
             }
         }
+    }
+
+    /// <summary>Runs one transaction.</summary>
+    public Task RunAsync(Workload workload)
+    {
+        Begun++;
+        return workload.Run(this);
     }
 
     /// <summary>Returns the first column of each row.</summary>
@@ -85,7 +91,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>Returns the first column of the only row. Throws for any other number of rows.</summary>
     public async Task<int> NumberAsync(string sql, params object[] parameters) => await QueryAsync(sql, parameters) is [var only]
         ? Convert.ToInt32(only)
-        : throw new InvalidOperationException($"expected one row for ({string.Join(", ", parameters)}) from: {sql}");
+        : throw new InvalidDataException($"expected one row for ({string.Join(", ", parameters)}) from: {sql}");
 
     public ValueTask DisposeAsync() => connection.DisposeAsync();
 }

@@ -107,18 +107,18 @@ internal static class TpccTransactions
         await client.QueryAsync($"SELECT i, supplier, quantity, amount, delivered FROM order_line WHERE {District} AND o = $3", w, d, o);
     }
 
-    /// <summary>A warehouse has one client, so two deliveries never compete for an order.</summary>
+    /// <summary>After a lost connection, the client's last delivery may still be committing. Its orders are left alone.</summary>
     private static async Task DeliveryAsync(Terminal client)
     {
         (int w, int carrier) = (client.Key, client.Random.Next(1, 11));
         for (int d = 1; d <= Districts; d++)
         {
-            if (await client.QueryAsync($"SELECT o FROM new_order WHERE {District} ORDER BY o LIMIT 1", w, d) is not [var o])
+            if (await client.QueryAsync($"SELECT o FROM new_order WHERE {District} ORDER BY o LIMIT 1", w, d) is not [var o]
+                || await client.QueryAsync($"DELETE FROM new_order WHERE {District} AND o = $3 RETURNING o", w, d, o) is [])
             {
                 continue;
             }
 
-            await client.QueryAsync($"DELETE FROM new_order WHERE {District} AND o = $3", w, d, o);
             int c = await client.NumberAsync($"UPDATE orders SET carrier = $4 WHERE {District} AND o = $3 RETURNING c", w, d, o, carrier);
             await client.QueryAsync($"UPDATE order_line SET delivered = now() WHERE {District} AND o = $3", w, d, o);
             int total = await client.NumberAsync($"SELECT sum(amount) FROM order_line WHERE {District} AND o = $3", w, d, o);

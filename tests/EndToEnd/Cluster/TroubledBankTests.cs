@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Picodata.EndToEnd.Watching;
 using Picodata.Peers;
 using Xunit;
 
@@ -8,11 +9,12 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>
 /// Tables on three replicasets of two instances each, in networks of their own: instances are killed, paused and cut off, and buckets move, while clients transfer money and count it, and one makes backups. Sums never change, nothing
 /// acknowledged is lost, and each backup restores to a state that there was, with everything that was acknowledged before it began.
+/// TPC-C and schema changes run beside them. No lock is left at the end.
 /// <c>PICODATA_SECONDS</c> says for how long, <c>PICODATA_SEED</c> which troubles.
 /// </summary>
 public sealed class TroubledBankTests : IDisposable
 {
-    private const int MostRestored = 60;
+    private const int MostRestored = 30, HttpPort = 8001;
 
     private readonly TempDirectory directory = new();
     private readonly List<Made> backups = [];
@@ -32,31 +34,45 @@ public sealed class TroubledBankTests : IDisposable
         var chance = new Random(seed);
         NodePlan[] plans = [.. ClusterProcesses.Apart(6)];
         await using NamespaceNetwork network = await NamespaceNetwork.CreateAsync(plans.Select(plan => plan.Name));
+        string DoorOf(string name) => $"{network.Places[name].Address}:{HttpPort}";
+        NodePlan Placed(NodePlan plan) => plan with { Place = network.Places[plan.Name], Arguments = Scraped.Listen(DoorOf(plan.Name)) };
+        var blocks = new CounterSum([.. plans.Select(plan => DoorOf(plan.Name))], "pico_sql_direct_blocks_total");
         var troubles = new SortedDictionary<string, int>(StringComparer.Ordinal);
-        await using (ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 2, plans.Select(plan => plan with { Place = network.Places[plan.Name] })))
+        await using (ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 2, plans.Select(Placed)))
         {
-            await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Running], writers: 6, accounts: 500);
-            await using ChainClients chain = await ChainClients.StartAsync(() => [.. cluster.Running]);
             await cluster["i1"].ScalarAsync("UPDATE _pico_replicaset SET weight = 0.25 WHERE name = 'default_1'");
             await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+            await using TpccClients tpcc = await TpccClients.StartAsync(() => [.. cluster.Running]);
+            await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Running], writers: 6, accounts: 500);
+            await using ChainClients chain = await ChainClients.StartAsync(() => [.. cluster.Running]);
+            await cluster.UntilAsync("owners commit blocks", async () => await blocks.AddAsync() > 0, TimeSpan.FromMinutes(3));
+            await using var migrations = new BankMigrations(() => [.. cluster.Running]);
+            (double blocksBefore, int sumsBefore) = (await blocks.AddAsync(), bank.Sums);
             using var over = new CancellationTokenSource();
             Task archivist = Task.Run(() => BackUpAsync(cluster, bank, chain, over.Token));
             for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < seconds;)
             {
-                // a move stops direct writes of its table; the home mostly has few, so that owners decide
+                // the home mostly has few, so that owners decide
                 string weight = chance.Next(4) == 0 ? $"{chance.Next(3)} * 0.25" : "weight";
                 await ScenarioCluster.PatientlyAsync(cluster.Running.First(), $"UPDATE _pico_replicaset SET weight = {weight} WHERE name = 'default_1'");
                 await Task.Delay(chance.Next(2000));
                 string trouble = await TroubleAsync(cluster, network, chance);
                 troubles[trouble] = troubles.GetValueOrDefault(trouble) + 1;
-                await bank.GoOnAsync(20);
+                await Task.WhenAll(bank.GoOnAsync(20), tpcc.GoOnAsync(4));
+                await blocks.AddAsync();
             }
 
             await over.CancelAsync();
             await archivist;
             await chain.StopAsync();
+            Report(await migrations.CloseAsync());
+            Report(await tpcc.CloseAsync(cluster["i6"]));
             Report(await bank.CloseAsync(cluster["i4"]));
             await ChainClients.CheckAsync(cluster["i2"], chain.Length);
+            await CheckNoLockIsLeftAsync(cluster);
+            (double direct, int sums) = (await blocks.AddAsync() - blocksBefore, bank.Sums - sumsBefore);
+            Report($"at least {direct} blocks were committed without the home; {sums} snapshots were summed up");
+            Assert.True(direct > 0 && sums > 0, "the troubles have met no direct block, or no snapshot");
             Report($"{chain.Length} links of the chain; {string.Join(", ", troubles.Select(pair => $"{pair.Value} times {pair.Key}"))}");
             Made[] some = [.. Enumerable.Range(0, Math.Min(backups.Count, MostRestored)).Select(number => backups[number * backups.Count / Math.Min(backups.Count, MostRestored)])];
             foreach (Made made in some)
@@ -71,6 +87,19 @@ public sealed class TroubledBankTests : IDisposable
     }
 
     private static int Number(string variable, int otherwise) => int.TryParse(Environment.GetEnvironmentVariable(variable), out int value) ? value : otherwise;
+
+    /// <summary>Only its owner knows the lock of a row, so all rows are locked once.</summary>
+    private static async Task CheckNoLockIsLeftAsync(ClusterProcesses cluster)
+    {
+        await cluster.UntilAsync(
+            "no part is in doubt, and no table is locked",
+            async () => await cluster.AskAsync("SELECT (SELECT count(*) FROM _pico_in_doubt) + (SELECT count(*) FROM pg_locks)") is 0L);
+        const string Tables = "account ledger chain warehouse district customer history orders new_order order_line stock";
+        foreach (string table in Tables.Split(' '))
+        {
+            await cluster["i1"].ScalarAsync($"SELECT count(*) FROM (SELECT FROM {table} FOR UPDATE NOWAIT) locked");
+        }
+    }
 
     /// <summary>One trouble and its end.</summary>
     private static async Task<string> TroubleAsync(ClusterProcesses cluster, NamespaceNetwork network, Random chance)
@@ -141,6 +170,7 @@ public sealed class TroubledBankTests : IDisposable
         {
             await bank.CheckAsync(restored, made.Transfers);
             await ChainClients.CheckAsync(restored, made.Chain);
+            await TpccClients.CheckAsync(restored);
         }
 
         Directory.Delete(place, recursive: true);

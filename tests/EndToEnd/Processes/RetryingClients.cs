@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using Npgsql;
+using Picodata.Peers;
+using Xunit.Sdk;
+
+namespace Picodata.EndToEnd;
+
+/// <summary>
+/// Clients that repeat their work while instances fail. After an error a client connects again, to a random instance.
+/// A failed assertion ends all of them.
+/// </summary>
+/// <param name="instances">Those that clients may connect to now.</param>
+/// <param name="options">More parts of the connection string.</param>
+internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string options = "") : IAsyncDisposable
+{
+    /// <summary>Each says that trying again is right, or that the outcome is unknown.</summary>
+    private static readonly string[] Retryable =
+        ["connection", "timeout", "25006", "57P01", "57P03", "40003", "40001", "40P01", "08006", "08001", "08007"];
+
+    private readonly ConcurrentDictionary<string, int> failures = new();
+    private readonly CancellationTokenSource over = new();
+    private readonly List<Task> clients = [];
+    private volatile Exception? wrong;
+
+    /// <summary>The most frequent errors, with their counts.</summary>
+    public string Failures => AckedWriters.Describe(failures);
+
+    private bool GoesOn => !over.IsCancellationRequested && wrong is null;
+
+    /// <summary>Starts a client, with a seeded source of chance.</summary>
+    public void Add(Func<NpgsqlConnection, Random, Task> step)
+    {
+        var chance = new Random(clients.Count);
+        clients.Add(Task.Run(() => RepeatAsync(step, chance)));
+    }
+
+    /// <summary>Waits for a condition. Throws at once when a client has got a wrong answer.</summary>
+    public Task UntilAsync(Func<bool> isDone, string what) => Poll.UntilAsync(
+        () =>
+        {
+            ThrowIfWrong();
+            return isDone();
+        },
+        what, seconds: 60, pauseMs: 10, detail: () => $"clients saw {Failures}");
+
+    /// <summary>Lets each client finish its step. Throws if one has got a wrong answer, or an error that drivers do not retry.</summary>
+    public async Task StopAsync()
+    {
+        await DisposeAsync();
+        ThrowIfWrong();
+        string[] strange = [.. failures.Keys.Where(kind => !Retryable.Any(state => kind.StartsWith(state, StringComparison.Ordinal)))];
+        if (strange.Length > 0)
+        {
+            throw new InvalidOperationException($"clients saw {string.Join("; ", strange)}");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await over.CancelAsync();
+        await Task.WhenAll(clients);
+    }
+
+    private void ThrowIfWrong()
+    {
+        if (wrong is { } found)
+        {
+            throw new InvalidOperationException($"a client has got a wrong answer: {found.Message}", found);
+        }
+    }
+
+    private async Task RepeatAsync(Func<NpgsqlConnection, Random, Task> step, Random chance)
+    {
+        while (GoesOn)
+        {
+            try
+            {
+                string target = chance.GetItems(instances(), 1)[0].ConnectionString;
+                await using var connection = new NpgsqlConnection($"{target};Timeout=5;Command Timeout=20;{options}");
+                await connection.OpenAsync(over.Token);
+                while (GoesOn)
+                {
+                    await step(connection, chance);
+                }
+            }
+            catch (OperationCanceledException) when (over.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception answer) when (answer is XunitException or InvalidDataException)
+            {
+                wrong ??= answer;
+            }
+            catch (Exception broken) when (
+                broken is NpgsqlException or TimeoutException or OperationCanceledException or InvalidOperationException or IOException)
+            {
+                failures.AddOrUpdate(KindOf(broken), 1, static (_, times) => times + 1);
+                await Task.Delay(5);
+            }
+        }
+    }
+
+    private static string KindOf(Exception error) => error switch
+    {
+        PostgresException refused => $"{refused.SqlState} {refused.MessageText}",
+        TimeoutException or { InnerException: TimeoutException } => "timeout",
+        _ => "connection",
+    };
+}
