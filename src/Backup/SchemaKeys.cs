@@ -27,7 +27,7 @@ internal static class SchemaKeys
     /// <param name="tuple">A row; empty for a request that deletes one.</param>
     public static bool SpreadsBeyond(string home, uint spaceId, ReadOnlySpan<byte> tuple) => Map(spaceId, tuple) is var (_, owners) && owners.Any(owner => owner != home);
 
-    /// <summary>Reads the row ["pico:shards:ID", buckets, [replicaset, ...], ...] (docs/internals/sharding.md). Null for all others.</summary>
+    /// <summary>Reads the row ["pico:shards:ID", buckets, [replicaset, ...], ...] (docs/internals/buckets.md). Null for all others.</summary>
     public static (uint Table, string[] Owners)? Map(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);

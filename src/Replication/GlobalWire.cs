@@ -5,7 +5,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Replication;
 
 /// <summary>
-/// The service <c>global</c>: how the primary of another replicaset gets the global rows from the home replicaset's (docs/internals/sharding.md). Version 1:
+/// The service <c>global</c>: how the primary of another replicaset gets the global rows from the home replicaset's (docs/internals/global-rows.md). Version 1:
 ///
 /// The other primary opens the stream. The opening is a MessagePack array: version, UUID of the cluster, name of the instance, term and LSN of its position (0, 0: an image
 /// is wanted). A refusal is a <see cref="PeerException"/>. Then frames as in <see cref="ReplicationWire"/>:

@@ -61,7 +61,7 @@ public interface IBucketPlan : ITierPlaces, IPlacements
 }
 
 /// <summary>
-/// Brings rows to the replicasets that should own them (docs/internals/sharding.md): runs at the home's primary as long as its reign lasts. Remembers nothing: each step compares what is with what should be.
+/// Brings rows to the replicasets that should own them (docs/internals/buckets.md): runs at the home's primary as long as its reign lasts. Remembers nothing: each step compares what is with what should be.
 ///
 /// V1 A move keeps writers of its table out for about <see cref="MoveTime"/> and the commit, and the mover rests for several times as long as all of it took.
 ///    A whole table moves at once, however long that takes.

@@ -2,7 +2,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
 
-/// <summary>Global rows (docs/internals/sharding.md): the home replicaset picks them out of its log, others keep a <see cref="GlobalCopy"/>.</summary>
+/// <summary>Global rows (docs/internals/global-rows.md): the home replicaset picks them out of its log, others keep a <see cref="GlobalCopy"/>.</summary>
 public sealed partial class Database
 {
     private volatile DefinitionsMark definitions = new(-1, 0, 0);

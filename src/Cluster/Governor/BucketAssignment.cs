@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Picodata.Cluster;
 
 /// <summary>
-/// Who should own which bucket (docs/internals/sharding.md): a pure function of the catalog. The home's primary brings the rows there, and says in the same table how far it has come.
+/// Who should own which bucket (docs/internals/buckets.md): a pure function of the catalog. The home's primary brings the rows there, and says in the same table how far it has come.
 ///
 /// A row of <c>_pico_bucket</c> is <c>active</c> when the rows of its buckets are at <c>current_replicaset_name</c>, and <c>sending</c> while they are on their way to <c>target_replicaset_name</c>: those of some tables are there, of others not.
 ///

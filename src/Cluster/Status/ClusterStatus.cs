@@ -218,7 +218,7 @@ public static class ClusterStatus
         }
     }
 
-    /// <summary>How old schema, users, settings and global tables are that are read at this replicaset (docs/internals/sharding.md).</summary>
+    /// <summary>How old schema, users, settings and global tables are that are read at this replicaset (docs/internals/global-rows.md).</summary>
     private static void AppendGlobalRows(StringBuilder text, ClusterModel model, InstanceSight primary, IReadOnlyDictionary<string, InstanceSight> sights)
     {
         if (model.DataReplicaset is not { } home || !model.Reigns.TryGetValue(home, out ReignRow? reign) || !sights.TryGetValue(reign.Primary, out InstanceSight? source))

@@ -5,7 +5,7 @@ using Picodata.Replication;
 namespace Picodata.Server;
 
 /// <summary>
-/// Reading where the client is (docs/internals/sharding.md): all rows on replicas of the home, global rows on the instances of others.
+/// Reading where the client is (docs/internals/global-rows.md): all rows on replicas of the home, global rows on the instances of others.
 /// </summary>
 internal sealed class GlobalRows(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql)
 {

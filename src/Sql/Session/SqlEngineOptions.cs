@@ -73,7 +73,7 @@ public sealed record SqlEngineOptions
     public bool OwnsTopology { get; init; } = true;
 
     /// <summary>
-    /// Not null where somebody else writes what is here (docs/internals/sharding.md): completes when it is as new as all that was acknowledged before the call. The engine then
+    /// Not null where somebody else writes what is here (docs/internals/global-rows.md): completes when it is as new as all that was acknowledged before the call. The engine then
     /// writes nothing, and its sessions only read.
     /// </summary>
     public Func<CancellationToken, ValueTask>? WaitCurrent { get; init; }

@@ -6,7 +6,7 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// A session where somebody else writes (docs/internals/sharding.md): before anything that reads, it waits until the rows here are as new as all that was acknowledged, unless the
+/// A session where somebody else writes (docs/internals/global-rows.md): before anything that reads, it waits until the rows here are as new as all that was acknowledged, unless the
 /// client has allowed older ones (<c>read_preference</c>).
 /// </summary>
 internal sealed class StandbySession(SqlSession session, Func<CancellationToken, ValueTask> waitCurrent) : ISqlSession

@@ -12,7 +12,7 @@ public readonly record struct GlobalPosition(long Term, long Lsn)
 }
 
 /// <summary>
-/// Keeps the global rows of a replicaset as another one has them (docs/internals/sharding.md), going on from the position that the database holds. The position is a row of
+/// Keeps the global rows of a replicaset as another one has them (docs/internals/global-rows.md), going on from the position that the database holds. The position is a row of
 /// <c>_schema</c>, <c>["pico:home", term, lsn]</c>, written by the transaction that brings the rows there (G2).
 ///
 /// One writer at a time. When commits were taken back since it began (a full disk), it can write nothing more (40001): what it would write next continues rows that are gone.

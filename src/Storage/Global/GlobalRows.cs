@@ -5,7 +5,7 @@ namespace Picodata.Storage;
 
 /// <summary>
 /// Tells the rows that every replicaset of a cluster holds from those that are one replicaset's own, as one view of a database knows its tables
-/// (docs/internals/sharding.md). Both sides ask the same way, and a table stays what it is for life, so they agree.
+/// (docs/internals/global-rows.md). Both sides ask the same way, and a table stays what it is for life, so they agree.
 ///
 /// A space that the view does not have any more counts as global: if it was, the other side must get its rows in order to be right until it learns of the drop too; if it
 /// was not, the other side knows that, or drops the rows with the table. Used by one thread, as long as the view is open.

@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage;
 
 /// <summary>
-/// What is written of a transaction that has promised to commit when somebody else says so (docs/internals/sharding.md). Specification:
+/// What is written of a transaction that has promised to commit when somebody else says so (docs/internals/commits.md). Specification:
 ///
 /// X1 The record is rows <c>["pico:prepared:TRANSACTION:PART", bytes]</c> of <c>_schema</c>, written by one commit: ordinary rows for replicas, snapshots, copies and Tarantool. The bytes of all parts
 ///    in order are the writes in theirs: id of the space, true for a deletion, then the primary key or the tuple. What the writes rest on precedes the record in the log, so nothing of it can be taken back

@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Picodata.ClusterUnit.Replication;
 
-/// <summary>Invariants G1 to G5 of docs/internals/sharding.md between two replicasets in one process.</summary>
+/// <summary>Invariants G1 to G5 of docs/internals/global-rows.md between two replicasets in one process.</summary>
 [Collection(nameof(Picodata.ClusterUnit.Replication))]
 public sealed class GlobalRowsTests
 {

@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>
-/// Schema, users, settings and global tables read at a replicaset that is not the home (<c>forward = off</c>), by real processes: docs/internals/sharding.md.
+/// Schema, users, settings and global tables read at a replicaset that is not the home (<c>forward = off</c>), by real processes: docs/internals/global-rows.md.
 /// </summary>
 public sealed class GlobalRowsTests : IDisposable
 {

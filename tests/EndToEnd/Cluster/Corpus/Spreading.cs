@@ -58,7 +58,7 @@ internal sealed class Spreading(MixedCluster cluster)
     }
 
     /// <summary>
-    /// A query that is true when all unique keys of a table and its partitions contain its distribution key (docs/internals/sharding.md, "Limits").
+    /// A query that is true when all unique keys of a table and its partitions contain its distribution key (docs/internals/sharding.md).
     /// A table without a primary key has a hidden one. Keys of rare types are not waited for.
     /// </summary>
     private static string MustBeSpread(string oid, string key) => $"""

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.Queries;
 
-/// <summary>The bucket of a row: docs/internals/sharding.md. The numbers are those of Tarantool 2.6, <c>digest.murmur(...) % 3000 + 1</c> over the key as MessagePack.</summary>
+/// <summary>The bucket of a row: docs/internals/buckets.md. The numbers are those of Tarantool 2.6, <c>digest.murmur(...) % 3000 + 1</c> over the key as MessagePack.</summary>
 public sealed class BucketTests
 {
     [Theory]
