@@ -366,7 +366,13 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
                 return null;
             }
 
+            // NOWAIT and SKIP LOCKED concern only the locks of rows. A row's lock needs the table's, which DDL or the rebalancer may hold.
             bool waits = shape.Waiting == RowLockWait.Wait;
+            if (!waits && Context.Transaction.LockTable(space, TableLockMode.Write).Wait is { } tableLock)
+            {
+                return tableLock;
+            }
+
             WriteResult result = Context.LockFound(space, key, shape.Mode, waits, out _);
             if (result.Outcome == WriteOutcome.MustWait && !waits)
             {

@@ -7,6 +7,23 @@ namespace Picodata.Unit.Sql.Transactions;
 /// <summary>Modes of row locks, and how long locks are held.</summary>
 public sealed class LockTests
 {
+    /// <summary>The rebalancer takes the same table lock as these statements.</summary>
+    [Theory]
+    [InlineData(1, "lock table t in share mode", "update skip locked")]
+    [InlineData(1, "create index on t (v)", "key share nowait")]
+    [InlineData(3, "lock table t in share mode", "update nowait")]
+    [InlineData(3, "lock table t in exclusive mode", "share skip locked")]
+    public async Task A_lock_of_the_table_is_not_taken_for_locks_of_its_rows(int replicasets, string holder, string clause)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync($"begin; {holder}");
+
+        Task<string> locking = await s.BlockAsync(s.B, $"select k from t where k <= 3 order by k for {clause}");
+        await s.A.RunAsync("commit");
+
+        Assert.Equal("(1) (2) (3)", await locking);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
