@@ -148,6 +148,20 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
+    public async Task A_part_that_has_missed_a_rollback_is_not_committed()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        KeyValuePair<string, int>[] savepoint = block.Savepoint();
+        Assert.True(await block.TryRunAsync(Table, Keys[1], rows => rows.Insert(Table.SpaceId, TestTables.Tuple(Keys[1], 0))));
+
+        await block.RollbackToAsync(savepoint, isHeard: () => false);
+
+        Assert.False(await block.TryCommitAsync());
+        Assert.Empty(TestTables.Read(bank.Places["east"].Database, Table.SpaceId));
+    }
+
+    [Fact]
     public async Task A_block_whose_lease_has_run_out_is_neither_committed_nor_adopted()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(0.5));

@@ -57,6 +57,7 @@ public sealed class SpreadPlantedBugTests
             new OwnerCoordinatorTests().A_statement_that_its_coordinator_cannot_keep_is_taken_back_where_it_was_kept,
         [nameof(PlantedBugs.ReadsSnapshotByNewMap)] = new BlockSnapshotTests().A_bucket_that_has_moved_is_read_where_the_snapshot_has_it,
         [nameof(PlantedBugs.TrustsCopyInSnapshot)] = new BlockSnapshotTests().A_copy_that_was_behind_at_the_cut_is_not_read_in_it,
+        [nameof(PlantedBugs.IgnoresMissedRollback)] = new DirectBlockTests().A_part_that_has_missed_a_rollback_is_not_committed,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 
