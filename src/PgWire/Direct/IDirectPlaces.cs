@@ -31,7 +31,7 @@ public interface IDirectPlaces
     /// <summary>The primary of some replicaset with rows, other than the home. Null when there is none.</summary>
     DirectOwner? AnyOwner { get; }
 
-    /// <summary>Who has a bucket of a table, as far as is known here. Null when that is the home, or has no primary.</summary>
+    /// <summary>The primary that has a bucket of a table, as far as is known here. Null for the home, and when there is none.</summary>
     /// <param name="finder">Its session keeps this instance's copy of the table's map open.</param>
     DirectOwner? OwnerOf(SpreadTable table, int bucket, KeyFinder finder);
 

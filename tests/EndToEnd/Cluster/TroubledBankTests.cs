@@ -14,7 +14,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// </summary>
 public sealed class TroubledBankTests : IDisposable
 {
-    private const int MostRestored = 30, HttpPort = 8001;
+    private const int MostRestored = 60, HttpPort = 8001;
 
     private readonly TempDirectory directory = new();
     private readonly List<Made> backups = [];
@@ -52,7 +52,7 @@ public sealed class TroubledBankTests : IDisposable
             Task archivist = Task.Run(() => BackUpAsync(cluster, bank, chain, over.Token));
             for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < seconds;)
             {
-                // the home mostly has few, so that owners decide
+                // The home mostly has few buckets, so that owners decide most commits.
                 string weight = chance.Next(4) == 0 ? $"{chance.Next(3)} * 0.25" : "weight";
                 await ScenarioCluster.PatientlyAsync(cluster.Running.First(), $"UPDATE _pico_replicaset SET weight = {weight} WHERE name = 'default_1'");
                 await Task.Delay(chance.Next(2000));
