@@ -72,6 +72,7 @@ public sealed class WideBlockTests
         await Assert.ThrowsAsync<DbException>(block.TryCommitAsync);
         await east.LosePowerAsync();
 
+        Assert.Empty(await RowsAsync(bank));
         await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, West, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(West, 0))), pauseMs: 1);
         Assert.Equal([West], await RowsAsync(bank));
     }
