@@ -203,7 +203,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         await (Kind == RelayKind.Resumed ? ResumeAsync(opened.Startup) : LoginAsync(opened)).ConfigureAwait(false);
         await deadline.DisposeAsync().ConfigureAwait(false);
         service.LoggedIn(this, _session!.ProcessId);
-        using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(static self => ((PgConnection)self!).ClientClosed(), this);
+        using CancellationTokenRegistration closing = WatchClient();
         await _writer.FlushAsync().ConfigureAwait(false);
 
         // An instance that gets notes has tried the direct way itself.
@@ -254,6 +254,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             Startup = opened.Packet,
             Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
         };
+
+        // Nothing reads from the client while its direct round runs.
+        using CancellationTokenRegistration closing = sorting is null ? default : WatchClient();
         var relay = new SessionRelay(opened.Input, opened.Output, upstream, traced, sorting);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
@@ -385,6 +388,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         };
     }
 
+    private CancellationTokenRegistration WatchClient() =>
+        connection.ConnectionClosed.UnsafeRegister(static self => ((PgConnection)self!).ClientClosed(), this);
+
     private void ClientClosed()
     {
         if (service.Options.LostClientGrace <= TimeSpan.Zero)
@@ -411,6 +417,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         }
 
         session?.Abandon();
+        ThreadPool.UnsafeQueueUserWorkItem(static self => self._openingCancel.Cancel(), this, preferLocal: false);
         Interrupt();
     }
 

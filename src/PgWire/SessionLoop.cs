@@ -56,6 +56,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
     private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output, new NameCache(session.Types));
 
+    /// <summary>Not null while the client's instance may be running a round for it.</summary>
+    private SessionNotes? RestingNotes => _isAtRest ? Notes : null;
+
     private bool MayBeDirect =>
         _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
 
@@ -141,7 +144,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         bool clock = connection.StartIdleClock(session);
         ValueTask filling = Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
-            : session.NotificationsArrive is null ? connection.FillAsync()
+            : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
             : ListenAsync();
         await filling.ConfigureAwait(false);
         if (clock)
@@ -171,14 +174,19 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
-    /// <summary>Waits for bytes of the client, and sends it notifications meanwhile. The read is never interrupted for them: not every stream survives that.</summary>
+    /// <summary>
+    /// Waits for bytes of the client, and sends notifications and notes of cancels meanwhile. The read is never interrupted for them: not
+    /// every stream survives that.
+    /// </summary>
     private async ValueTask ListenAsync()
     {
         Task filling = connection.FillAsync().AsTask();
         try
         {
-            while (await Task.WhenAny(filling, session.NotificationsArrive!).ConfigureAwait(false) != filling)
+            while (await Task.WhenAny(filling, session.NotificationsArrive ?? filling, RestingNotes?.Cancelled ?? filling)
+                .ConfigureAwait(false) != filling)
             {
+                RestingNotes?.WriteCancel(writer);
                 await NotifyAsync().ConfigureAwait(false);
             }
         }

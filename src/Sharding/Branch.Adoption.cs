@@ -35,6 +35,7 @@ public sealed partial class Branch
 
         transaction.Dispose();
         transaction = adopting.Transaction;
+        transaction.Ticket = 0;
         firstSavepoints = [new(), .. savepoints.Select(adopting.MarkAfter)];
         var stages = new List<AdoptedStage>();
         TransactionMark earlier = adopting.MarkAfter(0);

@@ -207,7 +207,10 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => [.. accesses.SelectMany(access => Maps.Newest(home, access.Table).OwnersOf(access)).Distinct()];
 
     /// <inheritdoc/>
-    public IReadOnlyList<Transaction> BlockersOf(Transaction home) => [.. Locks.Of(Locks.WaitOf(home)?.Holders ?? [])];
+    public IReadOnlyList<long> TicketsAwaitedBy(Transaction home) => Locks.WaitOf(home)?.Holders ?? [];
+
+    /// <inheritdoc/>
+    public IEnumerable<Transaction> HoldersOf(IEnumerable<long> tickets) => Locks.Of(tickets);
 
     /// <inheritdoc/>
     public bool IsHere(Transaction home, SpreadTable table, int bucket, bool writes) =>

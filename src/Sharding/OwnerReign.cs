@@ -27,7 +27,7 @@ public sealed class OwnerReign : IAsyncDisposable
         Decider = new Decider(Decisions, Wire, work, (owner, id) => Wire.TellAsync(owner, PartCall.Commit, id));
         Parts = new PreparedParts(this, work, log);
         Questions = new PartQuestions(this, work, log);
-        Desk = new PartDesk(work, Decider, this, cuts: null);
+        Desk = new PartDesk(work, Decider, this, cuts: null, deadlocks: null);
         Parts.TakeUp();
 
         ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>

@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 /// Decides when one client's open block has to be handed over (docs/internals/direct.md). While the block is idle or old, it has each
 /// owner watch its part. That also tells the owners that the client is still there. Thread-safe.
 /// </summary>
-internal sealed class BlockWatcher(DirectStatements direct) : IDisposable
+internal sealed class BlockWatcher(DirectStatements direct, RoundStopper rounds) : IDisposable
 {
     /// <summary>The parts whose owners have yet to answer.</summary>
     private readonly HashSet<(Guid Block, string Owner)> asked = [];
@@ -49,7 +49,8 @@ internal sealed class BlockWatcher(DirectStatements direct) : IDisposable
         timer?.Dispose();
     }
 
-    private bool NeedsHome(ClientBlock open) => wanted?.Id == open.State.Id || DirectSessions.LimitsIdleTime(open.Profile, open.State);
+    private bool NeedsHome(ClientBlock open) =>
+        wanted?.Id == open.State.Id || (!rounds.IsRunning && DirectSessions.LimitsIdleTime(open.Profile, open.State));
 
     private void Check()
     {
@@ -104,6 +105,7 @@ internal sealed class BlockWatcher(DirectStatements direct) : IDisposable
     {
         if (IsDue)
         {
+            rounds.Stop(HomeReason.Idle);
             BlockIsDue?.Invoke();
         }
     }

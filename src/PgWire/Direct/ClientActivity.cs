@@ -7,6 +7,8 @@ namespace Picodata.PgWire;
 /// <param name="listed">Has the clients of this instance that have tried a direct statement.</param>
 internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> listed, TimeProvider time) : IDisposable
 {
+    private const int RandomBits = 21;
+
     private readonly Lock gate = new();
     private DirectActivity? shown;
     private bool isListed;
@@ -31,10 +33,19 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
         }
     }
 
-    public void Begin(long sessionKey, string sql)
+    /// <summary>Notes a new round. Returns its <see cref="RoundTerms.LockTicket"/>, which is that of its block if it has one.</summary>
+    public long Begin(long sessionKey, string sql)
     {
         isListed = isListed || listed.TryAdd(this, true);
-        Shown = new DirectActivity(sessionKey, sql, time.GetUtcNow()) { Block = shown?.Block, Replicaset = shown?.Replicaset };
+        DateTimeOffset now = time.GetUtcNow();
+        long ticket = shown is { BlockStartedAt: not null } open ? open.LockTicket : TicketAt(now);
+        Shown = new DirectActivity(sessionKey, sql, now)
+        {
+            LockTicket = ticket,
+            BlockStartedAt = shown?.BlockStartedAt,
+            Replicaset = shown?.Replicaset,
+        };
+        return ticket;
     }
 
     /// <summary>Notes where the running round goes, also in its span.</summary>
@@ -48,7 +59,7 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
     public void End(BlockState? block) => Shown = shown!.Value with
     {
         EndedAt = time.GetUtcNow(),
-        Block = block is null ? null : (block.Id, block.StartedAt),
+        BlockStartedAt = block?.StartedAt,
         IsFailed = block is { IsFailed: true },
     };
 
@@ -59,4 +70,8 @@ internal sealed class ClientActivity(ConcurrentDictionary<ClientActivity, bool> 
     public void Clear() => Shown = null;
 
     public void Dispose() => listed.TryRemove(this, out _);
+
+    /// <summary>A younger transaction gets a lower ticket. Two that begin in the same millisecond differ by chance.</summary>
+    private static long TicketAt(DateTimeOffset now) =>
+        ~(((now.ToUnixTimeMilliseconds() << RandomBits) | Random.Shared.NextInt64(1L << RandomBits)) & long.MaxValue);
 }

@@ -9,22 +9,31 @@ namespace Picodata.PgWire;
 /// Answers one client's rounds without its session, as long as they are direct (docs/internals/direct.md). The session must be at rest.
 /// Used by one thread at a time.
 /// </summary>
-/// <param name="spans">Null where traces are off.</param>
-internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) : IDisposable
+internal sealed class DirectClient : IDisposable
 {
     /// <summary>A cancel could as well have arrived before a shorter attempt, so the session is not told of that.</summary>
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
-    private readonly ClientActivity activity = direct.NewActivity();
+    private readonly DirectStatements direct;
+    private readonly DirectSpans? spans;
+    private readonly ClientActivity activity;
     private readonly BlockBackoff backoff = new();
     private readonly DirectBackoff scriptBackoff = new();
-    private readonly BlockWatcher watcher = new(direct);
+    private readonly BlockWatcher watcher;
+    private readonly RoundStopper rounds;
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
 
     /// <summary>True while it has a place in the <see cref="AnswerRoom"/>.</summary>
     private bool hasRoom;
+
+    /// <param name="spans">Null where traces are off.</param>
+    public DirectClient(DirectStatements direct, DirectSpans? spans)
+    {
+        (this.direct, this.spans, activity, rounds) = (direct, spans, direct.NewActivity(), new RoundStopper(direct));
+        watcher = new BlockWatcher(direct, rounds);
+    }
 
     /// <inheritdoc cref="BlockWatcher.BlockIsDue"/>
     public Action? BlockIsDue { get => watcher.BlockIsDue; set => watcher.BlockIsDue = value; }
@@ -78,14 +87,16 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         bool onlyPrepares = round is { OnlyDescribes: true, Named: not null };
         DirectActivity? before = onlyPrepares ? activity.Shown : null;
         (long began, string text) = (Time.GetTimestamp(), round.Steps[^1].Text.Sql);
-        activity.Begin(session.Key, text);
+        rounds.Begin();
+        long ticket = activity.Begin(session.Key, text);
         Activity? span = spans?.Begin(round, session.ProcessId);
         if (span is not null)
         {
             Traces.Current = span;
         }
 
-        DirectReply reply = await SendAsync(round, session).ConfigureAwait(false);
+        DirectReply reply = await SendAsync(round, session, ticket).ConfigureAwait(false);
+        reply = rounds.End() is { } stop ? reply with { Reason = stop } : reply;
         if (reply.End == BlockEnd.Commit)
         {
             reply = await CommitAsync(session.Profile, reply).ConfigureAwait(false);
@@ -118,6 +129,10 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
 
         return reply.Answer;
     }
+
+    /// <summary>Leaves the running round to the session, which has got a cancel or is ending. Any thread may call this.</summary>
+    /// <param name="forGood">No later round is tried.</param>
+    public void Stop(bool forGood) => rounds.Stop(HomeReason.Error, forGood);
 
     /// <summary>Frees the room of the last answer.</summary>
     public void NoteSent()
@@ -171,10 +186,11 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
     }
 
     /// <summary>Finds the route of a round and follows it, unless earlier rounds have failed there.</summary>
-    private async ValueTask<DirectReply> SendAsync(DirectRound round, RestingSession session)
+    private async ValueTask<DirectReply> SendAsync(DirectRound round, RestingSession session, long ticket)
     {
         var request = new DirectRequest(session.Profile, round.Messages, Block?.State)
         {
+            LockTicket = ticket,
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             OnlyDescribes = round.OnlyDescribes,
@@ -204,7 +220,7 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
         if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
         {
             activity.NoteOwner(replica);
-            reply = await direct.RunAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
+            reply = await rounds.RunAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
             rented = null;
             if (reply.Refusal is null or HomeReason.TooLong)
             {
@@ -229,11 +245,11 @@ internal sealed class DirectClient(DirectStatements direct, DirectSpans? spans) 
             activity.NoteOwner(route.Owner);
         }
 
-        reply = await direct.RunAsync(route.Owner, route.Request, rented).ConfigureAwait(false);
+        reply = await rounds.RunAsync(route.Owner, route.Request, rented).ConfigureAwait(false);
         if (reply.Owner is { } first && direct.Places.Find(first) is { } owner)
         {
             activity.NoteOwner(owner);
-            reply = await direct.RunAsync(owner, route.Request with { MayTravel = false }).ConfigureAwait(false);
+            reply = await rounds.RunAsync(owner, route.Request with { MayTravel = false }).ConfigureAwait(false);
         }
 
         route.Backoff?.NoteReply(reply.Refusal);

@@ -17,6 +17,9 @@ internal sealed partial class DirectRelay
     {
         // this ends a send that waits
         await Upstream.DisposeAsync().ConfigureAwait(false);
+
+        // A round that is running must not keep an ended session's client waiting.
+        client.Stop(forGood: false);
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (await LeaveSessionAsync(resumed.Task, cancel).ConfigureAwait(false) is not { } resumption
             || await HomeLine.ResumeAsync(Reopen, Startup, resumption, toClient, direct.Places.Time, cancel)

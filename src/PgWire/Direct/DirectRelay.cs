@@ -32,6 +32,7 @@ internal sealed partial class DirectRelay(
     public async Task<bool> ForwardAsync(CancellationToken cancel)
     {
         client.BlockIsDue = () => _ = HandOverOldAsync();
+        await using CancellationTokenRegistration ending = cancel.Register(() => client.Stop(forGood: true));
         for (bool isGuest = false; ;)
         {
             ValueTask<ReadResult> reading = fromClient.ReadAsync(cancel);
@@ -77,7 +78,11 @@ internal sealed partial class DirectRelay(
             }
 
             long before = home.Messages.Rounds;
-            home.Messages.Sort(buffer.AsSpan(0, count));
+            if (home.Messages.Sort(buffer.AsSpan(0, count)))
+            {
+                client.Stop(forGood: false);
+            }
+
             traced?.Answered(rounds += home.Messages.Rounds - before);
             if ((await toClient.FlushAsync(cancel).ConfigureAwait(false)).IsCompleted)
             {

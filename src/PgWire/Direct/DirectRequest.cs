@@ -9,6 +9,9 @@ namespace Picodata.PgWire;
 /// <param name="Block">The client's open block; null for none. With a commit it has only the parts that have written.</param>
 public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages, BlockState? Block)
 {
+    /// <inheritdoc cref="RoundTerms.LockTicket"/>
+    public long LockTicket { get; init; }
+
     /// <inheritdoc cref="DirectRound.Prepared"/>
     public IReadOnlyList<(string Name, DirectText Text)> Prepared { get; init; } = [];
 
@@ -71,4 +74,7 @@ public enum PartAction
 
     /// <inheritdoc cref="IDirectRows.WatchAsync"/>
     Watch,
+
+    /// <summary>Takes back the running round that has the request's ticket. It needs no block.</summary>
+    Stop,
 }

@@ -22,11 +22,9 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     internal RoundRouter Router { get; } = new(places, logger);
 
-    /// <summary>The clients of this instance whose running or last statement is direct.</summary>
-    public List<DirectActivity> Activities() => [.. clients.Select(client => client.Key.Shown).OfType<DirectActivity>()];
-
-    /// <inheritdoc cref="IDirectRows.BlockLocks"/>
-    public IReadOnlyList<BlockLock> BlockLocks() => places.OwnRows?.BlockLocks() ?? [];
+    /// <summary>The clients of this instance whose running or last statement is direct, and the locks and waits here.</summary>
+    public DirectWork Describe() =>
+        (places.OwnRows?.Describe() ?? new()) with { Clients = [.. clients.Select(client => client.Key.Shown).OfType<DirectActivity>()] };
 
     internal ClientActivity NewActivity() => new(clients, places.Time);
 
@@ -55,6 +53,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     /// <summary>Sends a request with an action to the primary of a replicaset.</summary>
     internal ValueTask<DirectReply> AskAsync(string replicaset, DirectRequest request) =>
         places.Find(replicaset) is { } owner ? RunAsync(owner, request) : default;
+
+    /// <summary>Has a request that is running taken back. Never waits.</summary>
+    /// <param name="owner">As for <see cref="RunAsync"/>.</param>
+    internal void Stop(DirectOwner? owner, DirectRequest running) =>
+        _ = RunAsync(owner, new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket }).AsTask();
 
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
     {
@@ -98,14 +101,27 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         // The request may be sent after the client's bytes are gone.
         Task<DirectReply> asking = places.SendAsync(holder.Address, request with { Messages = request.Messages.ToArray() }).AsTask();
         await ((Task)asking.WaitAsync(places.BlockTime, places.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return asking.IsCompletedSuccessfully ? asking.Result : default;
+        if (asking.IsCompletedSuccessfully)
+        {
+            return asking.Result;
+        }
+
+        Stop(holder, request);
+        return default;
     }
 
     private ValueTask<DirectReply> RunHereAsync(
         DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? rented = null) =>
         request.Action is PartAction.None or PartAction.Commit ? RunInSessionAsync(request, usesRows, rented, lost)
+        : request.Action == PartAction.Stop ? StopHere(request)
         : places.OwnRows is { } rows ? ActOnPartAsync(rows, request)
         : default;
+
+    private ValueTask<DirectReply> StopHere(DirectRequest request)
+    {
+        places.Sessions?.Stops.Add(request.LockTicket);
+        return new(new DirectReply([]));
+    }
 
     private async ValueTask<DirectReply> RunInSessionAsync(
         DirectRequest request, bool usesRows, RentedSession? rented, CancellationToken lost)

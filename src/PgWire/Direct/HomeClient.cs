@@ -19,6 +19,7 @@ internal sealed class HomeClient : IDisposable
         (this.session, this.direct) = (session, direct);
         client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans()) { BlockIsDue = () => due.TrySetResult() };
         session.DirectKey = SessionNotes.NewKey();
+        session.WatchCancels(client.Stop);
     }
 
     public bool InBlock => client.InBlock;

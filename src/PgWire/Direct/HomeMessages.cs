@@ -42,8 +42,10 @@ internal sealed class HomeMessages(PipeWriter toClient)
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
     public bool MayEndWithError => !(isForClient && rest > 0) && !isError;
 
-    public void Sort(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns true when the bytes tell of a cancel.</summary>
+    public bool Sort(ReadOnlySpan<byte> bytes)
     {
+        bool isCancelled = false;
         while (!bytes.IsEmpty)
         {
             int taken = (int)Math.Min(rest > 0 ? rest : HeadBytes - headBytes, bytes.Length);
@@ -54,10 +56,13 @@ internal sealed class HomeMessages(PipeWriter toClient)
             else
             {
                 TakeHead(bytes[..taken]);
+                isCancelled |= headBytes == 0 && !isForClient && rest == 0;
             }
 
             bytes = bytes[taken..];
         }
+
+        return isCancelled;
     }
 
     private void TakeHead(ReadOnlySpan<byte> piece)

@@ -28,6 +28,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
         using var writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
         var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
         {
+            LockTicket = request.LockTicket,
             MayTravel = request.MayTravel,
             Settings = request.Settings,
             Taken = request.Taken,

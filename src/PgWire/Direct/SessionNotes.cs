@@ -12,6 +12,8 @@ namespace Picodata.PgWire;
 ///
 /// Bytes have their length in front (int32; -1: as before). A statement is 1 (gone), 2 or 3 (direct), and its name; unless it is gone its text,
 /// the oids of its parameters as in Parse, and its shape (int64). A 0 ends them.
+///
+/// A note without a body says that a cancel has reached the resting session. Release 0.2.0 ignores it.
 /// </summary>
 internal sealed class SessionNotes
 {
@@ -33,6 +35,7 @@ internal sealed class SessionNotes
     private readonly Dictionary<string, int> told = new(StringComparer.Ordinal);
 
     private readonly long key = NewKey();
+    private volatile TaskCompletionSource cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private byte[]? toldProfile, toldCancelKey;
     private SessionState toldState;
     private int toldCharacters;
@@ -43,7 +46,11 @@ internal sealed class SessionNotes
         (this.session, this.cancelKey) = (session, cancelKey);
         session.DirectKey = key;
         session.WatchStatements(changed);
+        session.WatchCancels(_ => cancelled.TrySetResult());
     }
+
+    /// <summary>Completes when <see cref="WriteCancel"/> has something to write.</summary>
+    public Task Cancelled => cancelled.Task;
 
     /// <summary>The bytes that the session had read at its last note, when that has said that it can be resumed; else null.</summary>
     public long? ResumableAt { get; private set; }
@@ -122,6 +129,16 @@ internal sealed class SessionNotes
 
     /// <inheritdoc cref="RelayNotes.Tell"/>
     public ValueTask? Hear(ReadOnlySpan<byte> body) => RelayNotes.Tell(session, key, body);
+
+    /// <summary>Tells of a cancel that has reached the resting session, if one has.</summary>
+    public void WriteCancel(FrameWriter writer)
+    {
+        if (Cancelled.IsCompleted)
+        {
+            cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            writer.Empty(Type);
+        }
+    }
 
     /// <param name="read">Bytes of the client behind its start-up packet; they end between two messages.</param>
     public void Write(FrameWriter writer, long read)

@@ -127,6 +127,8 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public void NoteAttempt(TimeSpan length, string lastText) => session.NoteAttempt(length, lastText);
 
+    public void WatchCancels(Action<bool> missed) => session.WatchCancels(missed);
+
     public void WatchStatements(HashSet<string> changed) => session.WatchStatements(changed);
 
     public ValueTask DisposeAsync()

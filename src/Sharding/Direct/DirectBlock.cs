@@ -27,8 +27,8 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public Transaction Transaction => transaction;
 
-    /// <summary>A timestamp of its beginning, or of the last request to watch it.</summary>
-    public required long HeardAt { get; set; }
+    /// <summary>A timestamp of its last statement that was kept, or of the last request to watch it.</summary>
+    public long HeardAt { get; set; }
 
     /// <summary>In the turn. False when it can neither go on nor be committed.</summary>
     public bool IsAlive
@@ -94,7 +94,7 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public bool TryKeep(DirectTicket ticket)
     {
-        if (!ticket.AdmitsWrites(transaction, checkedWrites))
+        if (transaction.WriteCount > DirectTicket.MostWrites || !ticket.AdmitsWrites(transaction, checkedWrites))
         {
             return false;
         }
@@ -107,7 +107,7 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
                 return false;
             }
 
-            (lease, checkedWrites) = (ticket.Lease, transaction.WriteCount);
+            (lease, checkedWrites, HeardAt) = (ticket.Lease, transaction.WriteCount, owner.Reign.Time.GetTimestamp());
             marks.Add(after);
             return true;
         }

@@ -17,6 +17,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     private readonly SequenceLine sequenceLine;
     private readonly ITimer sweeping;
     private readonly WatchedBlocks watched;
+    private readonly WaitReporter waits;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
     private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
     private volatile Tuple<LeasePeriod, string[]>? owners;
@@ -28,7 +29,8 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         Others = new PeerOwners(reign, peers, cluster, log);
         sequenceLine = new SequenceLine(peers, reign.Time);
         watched = new WatchedBlocks(reign, peers.FailoverTime, () => TakesBlocks);
-        sweeping = reign.Time.CreateTimer(_ => EndLostBlocks(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
+        waits = new WaitReporter(reign, peers.FailoverTime / 4);
+        sweeping = reign.Time.CreateTimer(_ => Sweep(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
     }
 
     public OwnerReign Reign { get; }
@@ -50,7 +52,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         {
             IsolationLevel isolation = keepsView ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
             Transaction transaction = Reign.Database.BeginTransaction(isolation, readOnly: false);
-            return new DirectBlock(this, id, transaction, lost) { HeardAt = Reign.Time.GetTimestamp() };
+            return new DirectBlock(this, id, transaction, lost);
         }
 
         lock (Reign.Commits.Turn)
@@ -71,13 +73,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public Task<bool> WatchAsync(Guid id) => watched.WatchAsync(id);
 
-    public IReadOnlyList<BlockLock> BlockLocks()
-    {
-        lock (Reign.Commits.Turn)
-        {
-            return Reign.Blocks.Locks();
-        }
-    }
+    public DirectWork Describe() => new() { Locks = Reign.Database.DirectTableLocks(), Waits = Reign.Database.DirectWaits() };
 
     public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId)
     {
@@ -126,6 +122,12 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         await sequenceLine.DisposeAsync().ConfigureAwait(false);
         await Others.DisposeAsync().ConfigureAwait(false);
         EndLostBlocks();
+    }
+
+    private void Sweep()
+    {
+        EndLostBlocks();
+        _ = waits.LookAsync();
     }
 
     /// <summary>Rolls back the blocks that nobody is going to end.</summary>

@@ -7,6 +7,12 @@ namespace Picodata.Sharding;
 /// <summary>The lease and the prepared parts as one direct statement has found them. Used by one thread at a time.</summary>
 internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuckets.Look atStart) : IDirectTicket
 {
+    /// <summary>The lease is not renewed while a direct commit is applied. The home commits larger transactions.</summary>
+    public const int MostWrites = 250_000;
+
+    /// <summary>A ticket keeps the record of each part that is prepared after it.</summary>
+    private const int MostPrepared = 10_000;
+
     /// <summary>A decision usually arrives sooner.</summary>
     private static readonly TimeSpan PreparedPatience = TimeSpan.FromMilliseconds(10);
 
@@ -16,7 +22,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// <summary>Most statements have one bucket of one table.</summary>
     private ReadScope? admitted;
     private HashSet<ReadScope>? further;
-    private List<uint>? readCopies;
+    private volatile uint[] readCopies = [];
 
     public IDirectRows Rows => rows;
 
@@ -26,8 +32,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public long? Version => period?.Version;
 
     /// <summary>What was prepared or announced meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-    public bool Holds => period is not null && !MayMissMove && rows.Lease.Lasts(period) && readCopies?.Exists(WasAnnounced) != true
-        && (admitted is not { } first || (!atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true));
+    public bool Holds => MayHold && further?.Any(atStart.IsOutdatedIn) != true;
 
     /// <summary>Null until the statement needs more than the rows that this ticket admits.</summary>
     public CoordinatedStatement? Coordinated { get; private set; }
@@ -42,7 +47,13 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public BlockPart[] OtherParts => Coordinated?.Kept ?? [];
 
+    public bool HasTableClaims => rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind is ClaimKind.Writes or ClaimKind.Whole);
+
     private OwnerReign Reign => rows.Reign;
+
+    /// <summary>The part of <see cref="Holds"/> that another thread may ask.</summary>
+    private bool MayHold => period is not null && !MayMissMove && rows.Lease.Lasts(period)
+        && (readCopies is [] || !Array.Exists(readCopies, WasAnnounced)) && (admitted is not { } first || !atStart.IsOutdatedIn(first));
 
     /// <summary>
     /// Another owner may have given rows away before the new map arrives here. Ask this before <see cref="HeldLease.Lasts"/>, because
@@ -53,6 +64,11 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         !PlantedBugs.MissesMoveElsewhere &&
 #endif
         (Coordinated is not null || Snapshot is not null) && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
+
+    public HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) =>
+        Reign.Buckets.Now.Last.Number - atStart.Last.Number > MostPrepared || !MayHold || MeetsClaim(local) ? HomeReason.Unavailable
+        : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
+        : null;
 
     public IShardedTransaction Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) =>
         (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;
@@ -94,9 +110,9 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public bool HasCopy(uint spaceId, bool locksKeys)
     {
         LocksCopies |= locksKeys;
-        if (!locksKeys && Snapshot is null && readCopies?.Contains(spaceId) != true)
+        if (!locksKeys && Snapshot is null && !readCopies.Contains(spaceId))
         {
-            (readCopies ??= []).Add(spaceId);
+            readCopies = [.. readCopies, spaceId];
         }
 
 #if PLANTED_BUGS
@@ -145,6 +161,13 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         : !AdmitsWrites(transaction, 0) ? default
         : Reign.Commits.ApplyAsync(
             (Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit());
+
+    /// <summary>Only the home's own search for deadlocks sees the waits of its table locks.</summary>
+    private static bool MeetsClaim(Transaction? local) =>
+#if PLANTED_BUGS
+        !PlantedBugs.WaitsBeforeClaim &&
+#endif
+        local?.MeetsTableWait() == true;
 
     private bool Admits(uint spaceId, int bucket, bool writes)
     {

@@ -1,5 +1,3 @@
-using Picodata.Sql;
-
 namespace Picodata.Sharding;
 
 /// <summary>The direct blocks at an owner. The home has no locks for them. Used in the turn of direct commits.</summary>
@@ -16,9 +14,6 @@ internal sealed class OpenBlocks
 
     /// <summary>The same for a block that may have more statements, which its client has rolled back or has not heard of.</summary>
     public DirectBlock? EnterWithAtLeast(Guid id, int statements) => Enter(id, Math.Max(statements, Find(id)?.Statements ?? 0));
-
-    public List<BlockLock> Locks() => [.. open.Values.SelectMany(block =>
-        block.Transaction.TableLocks().Where(held => held.IsGranted).Select(held => new BlockLock(block.Id, held.SpaceId, held.Mode)))];
 
     public void Remove(DirectBlock block)
     {

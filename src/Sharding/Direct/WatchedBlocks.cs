@@ -7,7 +7,7 @@ namespace Picodata.Sharding;
 /// <param name="hasTime">False when the lease is about to run out.</param>
 internal sealed class WatchedBlocks(OwnerReign reign, TimeSpan failoverTime, Func<bool> hasTime)
 {
-    /// <summary>A waiter's deadlock, NOWAIT or SKIP LOCKED is handled only when the holder is at the home.</summary>
+    /// <summary>NOWAIT and SKIP LOCKED wait until a holder that they cannot name is at the home.</summary>
     private const int LooksPerWatch = 50;
 
     private readonly List<(DirectBlock Block, TaskCompletionSource<bool> MayStay)> watched = [];
@@ -52,7 +52,7 @@ internal sealed class WatchedBlocks(OwnerReign reign, TimeSpan failoverTime, Fun
             // After the end of the reign no block is alive, and the database may be closed.
             HashSet<Transaction>? blockers = null;
             bool NeedsHome(DirectBlock block) => !block.IsAlive || block.IsLarge || block.HasOldSnapshot || !hasTime()
-                || (blockers ??= reign.Database.Blockers()).Contains(block.Transaction);
+                || (blockers ??= reign.Database.UnnamedBlockers()).Contains(block.Transaction);
 
             watched.RemoveAll(one => NeedsHome(one.Block) ? one.MayStay.TrySetResult(false)
                 : reign.Time.GetElapsedTime(one.Block.HeardAt) >= failoverTime && one.MayStay.TrySetResult(true));

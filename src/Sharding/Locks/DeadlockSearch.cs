@@ -4,13 +4,20 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// Finds cycles of waits that span replicasets; each engine finds its own. Every such cycle has a wait at an owner, and the search starts
-/// from each report of that wait. Thread-safe.
+/// Finds cycles of the home's transactions that span replicasets; each engine finds its own. Every such cycle has a wait at an owner, and
+/// the search starts from each report of that wait. Thread-safe.
 /// </summary>
 internal sealed class DeadlockSearch(LockHolders holders)
 {
     /// <summary>One search runs at a time, so a cycle has one victim.</summary>
     private readonly Lock gate = new();
+
+    public static DbException Error() => new(
+        SqlStates.DeadlockDetected, "deadlock detected", "The transactions wait for each other on several replicasets.",
+        "run the transaction again");
+
+    /// <summary>The home's transactions that one of them waits for, here or at an owner.</summary>
+    public IEnumerable<Transaction> BlockersOf(Transaction waiter) => WaitsOf(waiter).Select(wait => wait.Blocker);
 
     /// <summary>If the transaction is in a cycle, the cycle's youngest member gets 40P01.</summary>
     public void BreakCycleOf(Transaction waiter)
@@ -23,16 +30,13 @@ internal sealed class DeadlockSearch(LockHolders holders)
             }
 
             // Only the wait in the cycle fails. The victim may catch the error and begin another wait at once.
-            var deadlock = new DbException(
-                SqlStates.DeadlockDetected, "deadlock detected", "The transactions wait for each other on several replicasets.",
-                "run the transaction again");
             if (victim.AtOwner is { } atOwner)
             {
-                atOwner.Fail(deadlock);
+                atOwner.Fail(Error());
             }
             else
             {
-                victim.Waiter.FailWait(deadlock);
+                victim.Waiter.FailWait(Error());
             }
         }
     }

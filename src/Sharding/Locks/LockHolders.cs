@@ -19,7 +19,7 @@ internal sealed class LockHolders
 
     public DeadlockSearch Deadlocks { get; }
 
-    /// <summary>An owner's tickets are negative, so that the home never takes one for its own.</summary>
+    /// <summary>An owner issues no tickets. All branches get the negative one of their direct transaction.</summary>
     public bool IsOfOwner { get; init; }
 
     public bool IsEmpty => clients.IsEmpty && tickets.IsEmpty;
@@ -30,7 +30,12 @@ internal sealed class LockHolders
 
     public long IssueTicket(Transaction home)
     {
-        long ticket = Interlocked.Add(ref lastTicket, IsOfOwner ? -1 : 1);
+        if (IsOfOwner)
+        {
+            return home.Ticket;
+        }
+
+        long ticket = Interlocked.Increment(ref lastTicket);
         tickets[ticket] = home;
         return ticket;
     }

@@ -5,9 +5,9 @@ namespace Picodata.Sharding;
 /// <summary>
 /// One transaction's wait for one lock at an owner. It occupies the branch until it has ended or is stopped. Thread-safe.
 ///
-/// A wait is brief while no open transaction is in the way: the holder has ended and the owner has yet to hear of it, or the holder is
-/// a direct statement. The statement does not notice a brief wait. Any other wait is lasting, and the session takes it over.
-/// An owner knows few holders, so its waits are lasting from the first report on.
+/// A wait is brief while no open transaction is known to be in the way: the holder may have ended, and the owner has yet to hear of it.
+/// The statement does not notice a brief wait. Any other wait is lasting, and the session takes it over.
+/// An owner does not know the home's transactions, so its waits are lasting from the first report on.
 /// </summary>
 internal sealed class OwnerWait(ICoordinator coordinator, Transaction home, LockConflict first)
 {
@@ -33,7 +33,7 @@ internal sealed class OwnerWait(ICoordinator coordinator, Transaction home, Lock
     /// <summary>The tickets in both of its last two reports.</summary>
     public IReadOnlyList<long> ConfirmedHolders => confirmed;
 
-    public bool MeetsOpenTransaction => coordinator.Locks.Of(holders).Any();
+    public bool MeetsOpenTransaction => holders.Any(ticket => ticket < 0) || coordinator.Locks.Of(holders).Any();
 
     public async Task RunAsync(Place place)
     {

@@ -23,7 +23,7 @@ internal sealed class HomeDecider : IAsyncDisposable
         };
         Decider = new Decider(Decisions, wire, Work, TellAsync);
         Loans = new CutDesk(coordinator, Work, environment.Random.NextInt64(long.MaxValue / 2));
-        Desk = new PartDesk(Work, Decider, owner: null, Loans);
+        Desk = new PartDesk(Work, Decider, owner: null, Loans, new DirectDeadlocks(coordinator.Locks, environment.Time));
     }
 
     public ReignWork Work { get; } = new();

@@ -5,8 +5,8 @@ namespace Picodata.Sharding;
 
 /// <summary>Answers the calls of <see cref="PartWire"/> at one primary. Thread-safe.</summary>
 /// <param name="owner">Null at the home, which has no parts.</param>
-/// <param name="cuts">Null at an owner.</param>
-internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owner, CutDesk? cuts)
+/// <param name="cuts">Null at an owner, as is <paramref name="deadlocks"/>.</param>
+internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owner, CutDesk? cuts, DirectDeadlocks? deadlocks)
 {
     private OwnerReign Reign => owner ?? throw new PeerException(PeerFailure.Refused, "the home replicaset has no prepared parts");
 
@@ -46,6 +46,7 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
             PartCall.LendCut => Cuts.LendAsync(
                 arguments.ReadTexts(), arguments.ReadTexts(), TimeSpan.FromMicroseconds(arguments.ReadInt64())),
             PartCall.ReturnCut => AnswerOf(Task.FromResult(Cuts.Return(arguments.ReadInt64()))),
+            PartCall.ReportWaits when deadlocks is not null => Task.FromResult(deadlocks.Answer(arguments)),
             _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not supported by this instance"),
         };
     }

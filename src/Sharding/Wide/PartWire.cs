@@ -43,6 +43,12 @@ internal enum PartCall
 
     /// <summary>To the home, since 0.3.0: the number of a loan. Its views may close.</summary>
     ReturnCut = 8,
+
+    /// <summary>
+    /// To the home, since 0.3.0: the owner, for how many microseconds its waits have stood, and the tickets of each waiter and holder.
+    /// The answer is an array of the waiters that have to fail.
+    /// </summary>
+    ReportWaits = 9,
 }
 
 /// <summary>Calls <see cref="PartWire.Procedure"/> at the primary of a replicaset. Throws <see cref="PeerException"/>.</summary>

@@ -47,7 +47,7 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     {
         lock (gate)
         {
-            Entry added = now.Last.Next = new Entry(buckets) { PreparedAt = time.GetTimestamp() };
+            Entry added = now.Last.Next = new Entry(buckets) { PreparedAt = time.GetTimestamp(), Number = now.Last.Number + 1 };
             now = new Look(added, now.Open.SetItem(id, added));
             return added;
         }
@@ -108,6 +108,9 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
 
         /// <summary>A timestamp. For a transaction of an earlier reign, it is the beginning of this one.</summary>
         public long PreparedAt { get; init; }
+
+        /// <summary>Counts the entries of this reign.</summary>
+        public long Number { get; init; }
 
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

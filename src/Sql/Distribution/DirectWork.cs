@@ -5,9 +5,11 @@ namespace Picodata.Sql;
 /// <summary>What instances do for clients whose sessions are at rest (docs/internals/direct.md#what-administrators-see).</summary>
 public sealed record DirectWork
 {
-    public List<DirectActivity> Clients { get; } = [];
+    public List<DirectActivity> Clients { get; init; } = [];
 
-    public List<BlockLock> Locks { get; } = [];
+    public List<TicketLock> Locks { get; init; } = [];
+
+    public List<TicketWait> Waits { get; init; } = [];
 
     /// <summary>The names of the instances that have not answered.</summary>
     public List<string> Silent { get; } = [];
@@ -20,8 +22,11 @@ public readonly record struct DirectActivity(long SessionKey, string Query, Date
     /// <summary>Null while it runs.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>The client's open block; null for none.</summary>
-    public (Guid Id, DateTimeOffset StartedAt)? Block { get; init; }
+    /// <summary>The <see cref="Transaction.Ticket"/> of its transaction.</summary>
+    public long LockTicket { get; init; }
+
+    /// <summary>When the client's open block began; null without one.</summary>
+    public DateTimeOffset? BlockStartedAt { get; init; }
 
     /// <summary>True when that block has failed.</summary>
     public bool IsFailed { get; init; }
@@ -32,6 +37,3 @@ public readonly record struct DirectActivity(long SessionKey, string Query, Date
     /// <summary>Where the last statement that needed rows was sent; null before the first one.</summary>
     public string? Replicaset { get; init; }
 }
-
-/// <summary>A table lock that a direct block holds at an owner.</summary>
-public readonly record struct BlockLock(Guid Block, uint SpaceId, TableLockMode Mode);

@@ -30,12 +30,12 @@ public interface IDirectRows
 
     /// <summary>
     /// Keeps a block alive for a client that has not ended it yet. Returns true after about a second. Returns false as soon as the
-    /// block is over, or needs the home: another transaction waits for it, it is large, or its snapshot or the lease is about to run out.
+    /// block is over, or needs the home: a waiter cannot name it, it is large, or its snapshot or the lease is about to run out.
     /// </summary>
     Task<bool> WatchAsync(Guid id) => Task.FromResult(false);
 
-    /// <summary>The table locks that open blocks hold here.</summary>
-    IReadOnlyList<BlockLock> BlockLocks() => [];
+    /// <summary>The locks and waits of direct transactions here.</summary>
+    DirectWork Describe() => new();
 }
 
 /// <summary>A transaction of several direct statements, for one step: a statement, or its end. Disposing ends the step. Used by one thread at a time.</summary>
@@ -85,6 +85,13 @@ public interface IDirectTicket
 
     /// <summary>The parts at other owners that have kept the statement of a block.</summary>
     BlockPart[] OtherParts => [];
+
+    /// <summary>True while the home locks any table here.</summary>
+    bool HasTableClaims => false;
+
+    /// <summary>Why a running or waiting statement has to be taken back; null when it may go on. Any thread may ask.</summary>
+    /// <param name="local">Null before it has used rows.</param>
+    HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) => null;
 
     /// <summary>
     /// Makes this replicaset the statement's coordinator, once. The ticket or the block ends the result, unless it is rolled back.

@@ -54,8 +54,11 @@ public interface IShards : ISpreadAccess
     /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
     ValueTask MarkAsync() => default;
 
-    /// <summary>The transactions that one waits for at another replicaset, each by its part at the home.</summary>
-    IReadOnlyList<Transaction> BlockersOf(Transaction home) => [];
+    /// <summary>The <see cref="Transaction.Ticket"/> of each holder that a transaction waits for at another replicaset.</summary>
+    IReadOnlyList<long> TicketsAwaitedBy(Transaction home) => [];
+
+    /// <summary>The home's transactions that have these tickets, each by its part at the home.</summary>
+    IEnumerable<Transaction> HoldersOf(IEnumerable<long> tickets) => [];
 }
 
 /// <summary>What a statement is going to do with a spread table.</summary>

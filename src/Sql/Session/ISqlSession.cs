@@ -191,6 +191,12 @@ public interface ISqlSession : IAsyncDisposable
     {
     }
 
+    /// <summary>Reports each cancel that finds the session idle, because its client's statement may be running elsewhere.</summary>
+    /// <param name="missed">Called on any thread, with true after <see cref="Abandon"/>. It must not wait.</param>
+    void WatchCancels(Action<bool> missed)
+    {
+    }
+
     /// <summary>Its next statement has just run for so long as a direct one, in vain. A cancel from that time applies to it.</summary>
     /// <param name="lastText">Its client's last direct statement; empty when that does not matter.</param>
     void NoteAttempt(TimeSpan length, string lastText)

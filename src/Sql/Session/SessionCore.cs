@@ -37,7 +37,7 @@ internal sealed class SessionCore
         }
 
         var memory = new StatementMemory(0, Share);
-        Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
+        Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share), Refusal);
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
@@ -103,7 +103,7 @@ internal sealed class SessionCore
     private RentedParts NewRentedParts((uint User, uint Database) login)
     {
         var refusal = new RoundRefusal(Evaluation);
-        var round = new RoundTransaction(Engine.Database, Evaluation, refusal);
+        var round = new RoundTransaction(Engine, Evaluation, refusal);
         var carried = new CarriedSession(Settings, refusal, login);
         Evaluation.SetFeature<ICarriedSession>(carried);
         Settings.BeforeSessionChange = carried.Require;

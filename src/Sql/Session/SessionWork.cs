@@ -13,15 +13,23 @@ internal enum CancelReason
     User,
     StatementTimeout,
     Terminated,
+
+    /// <summary>The <see cref="RoundWatch"/> has stopped the round of a rented session.</summary>
+    LeftToHome,
 }
 
 /// <summary>
 /// The running call of a session, and what ends it early: cancel requests, time limits, a lost connection. A cancel that arrives between calls does nothing. <see cref="Cancel"/> comes from any thread.
 /// </summary>
+/// <param name="refusal">Null unless the session is a rented one.</param>
 internal sealed class SessionWork(
-    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values) : IDisposable
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values,
+    RoundRefusal? refusal) : IDisposable
 {
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>At an owner, a lock can outlive its transaction for about so long. A shorter lock_timeout is left to the home.</summary>
+    private static readonly TimeSpan LateRelease = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
     private readonly RunningStatement.Ending ending = new() { Slice = engine.NewSlice(), Values = values };
@@ -29,6 +37,7 @@ internal sealed class SessionWork(
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
+    private long calls;
     private bool isAbandoned;
     private MissedCancel missedCancel;
 
@@ -57,29 +66,39 @@ internal sealed class SessionWork(
     public bool FollowsAttempt => missedCancel.FollowsAttempt;
 
     /// <summary>Null unless the session is a rented one.</summary>
-    public DirectLimits? DirectLimits =>
-        evaluation.IsAway ? field ??= new DirectLimits(engine.Time, () => Cancel(CancelReason.StatementTimeout)) : null;
+    public RoundWatch? Watch => refusal is null ? null : field ??= new(engine.Time, refusal, () => Cancel(CancelReason.LeftToHome));
+
+    /// <inheritdoc cref="ISqlSession.WatchCancels"/>
+    public Action<bool>? CancelWasMissed { private get; set; }
 
     private TimeSpan StatementLimit => timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
 
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
     public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
-    public void Cancel(CancelReason why)
+    /// <param name="call">The number of the one call that is meant; null for whichever is running.</param>
+    public void Cancel(CancelReason why, long? call = null)
     {
+        bool isMissed;
         lock (gate)
         {
-            if (!IsRunning && why == CancelReason.User)
+            isMissed = !IsRunning && why == CancelReason.User;
+            if (isMissed)
             {
                 missedCancel.NoteArrival(engine.Time);
             }
-            else if (IsRunning && reason == CancelReason.None)
+            else if (IsRunning && reason == CancelReason.None && (call ?? calls) == calls)
             {
                 reason = why;
                 ending.IsWanted = true;
                 engine.Cancels.Add(ending.Slice!);
                 source.Cancel();
             }
+        }
+
+        if (isMissed)
+        {
+            CancelWasMissed?.Invoke(Volatile.Read(ref isAbandoned));
         }
     }
 
@@ -125,7 +144,7 @@ internal sealed class SessionWork(
         bool isCancelled;
         lock (gate)
         {
-            (IsRunning, isCancelled) = (true, !precedesStatement && missedCancel.Take());
+            (IsRunning, calls, isCancelled) = (true, calls + 1, !precedesStatement && missedCancel.Take());
             if (reason != CancelReason.None)
             {
                 reason = CancelReason.None;
@@ -139,9 +158,9 @@ internal sealed class SessionWork(
         {
             Cancel(CancelReason.User);
         }
-        else if (DirectLimits is { HasExpired: true })
+        else if (Watch is { HasStopped: true })
         {
-            Cancel(CancelReason.StatementTimeout);
+            Cancel(CancelReason.LeftToHome);
         }
 
         Enter();
@@ -161,7 +180,9 @@ internal sealed class SessionWork(
         TimeSpan most = StatementLimit;
         if (most > TimeSpan.Zero)
         {
-            limit = engine.Time.CreateTimer(_ => Cancel(CancelReason.StatementTimeout), null, most, Timeout.InfiniteTimeSpan);
+            // A timer may fire after it was disposed of, when a rented session serves another client.
+            limit = engine.Time.CreateTimer(
+                call => Cancel(CancelReason.StatementTimeout, (long)call!), calls, most, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -200,8 +221,9 @@ internal sealed class SessionWork(
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     public async ValueTask WaitLockAsync(Task wait)
     {
-        TimeSpan most = DirectLimits?.BeginWait(timeouts.Lock, StatementLimit) ?? timeouts.Lock;
+        TimeSpan most = timeouts.Lock;
         IsWaitingForLock = true;
+        (wait.IsCompleted ? null : Watch)?.NoteWait();
 
         // a prepared transaction may have been forgotten, and no session shows for it
         using ITimer? telling = wait.IsCompleted || engine.Named.IsEmpty ? null : engine.Time.CreateTimer(_ => TellPrepared(wait), null, TellPreparedAfter, Timeout.InfiniteTimeSpan);
@@ -211,6 +233,7 @@ internal sealed class SessionWork(
         }
         catch (TimeoutException)
         {
+            evaluation.NeedsHome |= evaluation.IsAway && most < LateRelease;
             throw new DbException(
                 SqlStates.LockNotAvailable, "canceling statement due to lock timeout",
                 engine.Named.Holding(wait) is { } name ? $"The lock is held by prepared transaction \"{name}\"." : null);
@@ -218,7 +241,6 @@ internal sealed class SessionWork(
         finally
         {
             IsWaitingForLock = false;
-            DirectLimits?.EndWait();
         }
     }
 
@@ -236,6 +258,8 @@ internal sealed class SessionWork(
     {
         switch (error)
         {
+            case OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled } when reason == CancelReason.LeftToHome:
+                return evaluation.LeaveToHome();
             case OperationCanceledException when reason != CancelReason.None:
             case DbException { SqlState: SqlStates.QueryCanceled } when reason == CancelReason.StatementTimeout:
                 return new DbException(SqlStates.QueryCanceled, reason == CancelReason.StatementTimeout

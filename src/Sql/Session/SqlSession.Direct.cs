@@ -28,6 +28,9 @@ public sealed partial class SqlSession
     public void NoteAttempt(TimeSpan length, string lastText) => work.NoteAttempt(length, lastText);
 
     /// <inheritdoc/>
+    public void WatchCancels(Action<bool> missed) => work.CancelWasMissed = missed;
+
+    /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);
 
     /// <inheritdoc/>

@@ -142,18 +142,17 @@ public sealed partial class SqlSession : ISqlSession
     /// <summary>Puts the transaction into the state that follows an error. Returns the exception to throw.</summary>
     private Exception AfterError(Exception error, string? sql)
     {
-        if (transaction.LeavesToHome(error))
+        // An error of the parser already has its position in characters.
+        Exception told = work.Told(error, work.IsParsing ? null : sql);
+        work.IsParsing = false;
+        if (transaction.LeavesToHome(told))
         {
             // The home counts and audits the error when it repeats the round.
-            work.IsParsing = false;
             return error;
         }
 
-        // An error of the parser already has its position in characters.
-        Exception told = work.Told(error, work.IsParsing ? null : sql);
         clock.Fail();
         login.AuditDenial(told);
-        work.IsParsing = false;
         parts.Undo.Abort();
         return told;
     }

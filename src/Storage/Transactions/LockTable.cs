@@ -347,7 +347,7 @@ internal sealed class LockTable
                 Give(transaction, key, mode);
                 return null;
             case RowLockUse.Report:
-                List<long> tickets = slot.BlockersOf(transaction, mode).ConvertAll(holder => holder.Ticket);
+                List<long> tickets = slot.BlockersOf(transaction, mode).ConvertAll(DirectLocking.ShownTicket);
                 return Task.FromResult(new LockConflict(new RowLockRequest(key.Space, key.Index, key.Hash, mode), tickets));
             default:
                 var wait = new LockWait(transaction, key, null, null, default) { RowMode = mode, OnlyPasses = use == RowLockUse.Pass };

@@ -58,16 +58,6 @@ public static class RemoteLocking
         }
     }
 
-    /// <summary>All transactions that another one waits for.</summary>
-    public static HashSet<Transaction> Blockers(this Database database)
-    {
-        LockTable locks = database.Engine.Locks;
-        lock (database.Engine.Gate)
-        {
-            return [.. locks.Holders.Select(holder => holder.Waiting).OfType<LockWait>().SelectMany(locks.BlockersOf)];
-        }
-    }
-
     /// <summary>Begins the part of a transaction whose coordinator holds the table locks.</summary>
     public static Transaction BeginBranch(this Database database, IsolationLevel isolation) =>
         new(database.Engine, isolation, readOnly: false) { IsBranch = true };

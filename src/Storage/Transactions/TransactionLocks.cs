@@ -30,7 +30,7 @@ public sealed unsafe partial class Transaction
 
     public RowLockUse RowLockUse { get; set; }
 
-    /// <summary>The number by which a coordinator knows this holder of locks; 0 for none.</summary>
+    /// <summary>The number by which a coordinator knows this holder of locks; 0 for none. A direct transaction has a negative one.</summary>
     public long Ticket { get; set; }
 
     internal Engine Engine => engine;

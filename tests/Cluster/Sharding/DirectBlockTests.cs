@@ -228,22 +228,24 @@ public sealed class DirectBlockTests
     }
 
     [Theory]
-    [InlineData("row")]
+    [InlineData("joined row")]
     [InlineData("table")]
     [InlineData("size")]
     [InlineData("end")]
-    public async Task A_watched_block_may_stay_until_it_is_waited_for_large_or_over(string cause)
+    public async Task A_watched_block_may_stay_until_a_waiter_cannot_name_it_or_it_is_large_or_over(string cause)
     {
         await using SpreadBank bank = await StartAsync();
         using TestBlock block = await OpenAsync(bank);
-        using Transaction other = (cause == "row" ? bank.Places["east"].Database : bank.Home)
+        using Transaction other = (cause == "joined row" ? bank.Places["east"].Database : bank.Home)
             .BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        Assert.True(cause != "joined row" || await block.TryCoordinateAsync("west", new SpreadStep(
+            [new ShardAccess(Table, SpreadTable.AllBuckets, false)], true, rows => rows.Insert(Table, TestTables.Tuple(Keys[1], 0)))));
         Task<bool> mayStay = block.WatchAsync("east");
         Assert.False(mayStay.IsCompleted);
 
         _ = cause switch
         {
-            "row" => other.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])).Wait,
+            "joined row" => other.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])).Wait,
             "table" => other.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait,
             "size" => block.TryRunAsync(Table, Keys[0], transaction => Enumerable.Range(1, Branch.LargeWrites)
                 .Select(value => transaction.Update(Table.SpaceId, TestTables.Tuple(Keys[0]), TestTables.Tuple(Keys[0], value)))

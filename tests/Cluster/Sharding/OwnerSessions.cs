@@ -27,6 +27,9 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     /// <summary>True when the lease is there, and no announcement stands.</summary>
     public bool HasVersion => service.Direct!.Begin() is { Version: not null } ticket && ticket.Has(SpreadLists.Spread, writes: false);
 
+    /// <summary>The <see cref="Transaction.Ticket"/> of a direct transaction.</summary>
+    public static long TicketOf(Guid id) => ~(BitConverter.ToInt64(id.ToByteArray()) & long.MaxValue);
+
     /// <summary>Returns null when the home has to draw the value.</summary>
     public async Task<long?> DrawAsync(uint sequence)
     {
@@ -61,13 +64,14 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     /// <param name="copy">A global table that it reads too; 0 for none.</param>
     public Task<bool> TryStepAsync(
         Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default,
-        TestSnapshot? snapshot = null, uint copy = 0) =>
+        TestSnapshot? snapshot = null, uint copy = 0, TestWaits? waits = null) =>
         InSessionAsync(async rows =>
         {
             using IDirectBlock? block = rows.Enter(id, statements, lost, keepsView: snapshot is not null);
+            block?.Transaction.Ticket = TicketOf(id);
             return block is not null && await AdmitAsync(rows, table, key) is { } ticket
                 && (snapshot is null || await snapshot.TryUseAsync(block, ticket))
-                && (copy == 0 || ticket.HasCopy(copy, locksKeys: false)) && await TryKeepAsync(block, ticket, body);
+                && (copy == 0 || ticket.HasCopy(copy, locksKeys: false)) && await TryKeepAsync(block, ticket, body, waits);
         });
 
     /// <summary>Coordinates a statement. False: nothing has happened. 40003 when the end of the commit is not known.</summary>
@@ -76,7 +80,9 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
         using TimeLimit limit = Surroundings.Time.Limit(step.Limit ?? home!.FailoverTime * 2, closing.Token);
         IDirectTicket ticket = rows.Begin();
         using Transaction local = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        using IShardedTransaction others = ticket.Coordinate(local, Surroundings.NewGuid(), [])!;
+        Guid id = Surroundings.NewGuid();
+        local.Ticket = TicketOf(id);
+        using IShardedTransaction others = ticket.Coordinate(local, id, [])!;
         long? number;
         try
         {
@@ -107,6 +113,7 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
                 return false;
             }
 
+            block.Transaction.Ticket = TicketOf(id);
             IShardedTransaction others = ticket.Coordinate(block.Transaction, id, known)!;
             if (!await step.TryRunAsync(ticket, block.Transaction, others, limit.Token) || !await block.TryKeepAsync(ticket))
             {
@@ -193,14 +200,15 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
         return await WaitDurableAsync(number);
     }
 
-    private async Task<bool> TryKeepAsync(IDirectBlock block, IDirectTicket ticket, Func<Transaction, WriteResult> body)
+    private async Task<bool> TryKeepAsync(IDirectBlock block, IDirectTicket ticket, Func<Transaction, WriteResult> body, TestWaits? waits)
     {
         Transaction transaction = block.Transaction;
         try
         {
             await SpreadBank.PauseAsync();
             transaction.BeginStatement();
-            bool isDone = body(transaction).Outcome == WriteOutcome.Done;
+            WriteResult result = waits is null ? body(transaction) : await waits.RunAsync(transaction, ticket, body, closing.Token);
+            bool isDone = result.Outcome == WriteOutcome.Done;
             transaction.EndStatement();
             await SpreadBank.PauseAsync();
             if (isDone && await block.TryKeepAsync(ticket))

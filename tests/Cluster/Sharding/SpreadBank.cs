@@ -182,7 +182,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             long id, from = chance.Next(Accounts), to = chance.Next(Accounts), amount = chance.Next(1, 100);
             lock (gate)
                 transfers.Add(id = 1000 + transfers.Count, (from, to, amount));
-            using var block = new TestBlock(this);
+            using var block = new TestBlock(this) { Waits = id % 2 == 0 ? new TestWaits(FailoverTime) : null };
             try
             {
                 bool isDone = chance.Next(3) == 0 ? await TryCoordinateAsync(AnyOwner(chance), TransferStep(id, from, to, amount))

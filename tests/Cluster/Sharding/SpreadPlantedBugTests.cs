@@ -59,6 +59,10 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.TrustsCopyInSnapshot)] = new BlockSnapshotTests().A_copy_that_was_behind_at_the_cut_is_not_read_in_it,
         [nameof(PlantedBugs.IgnoresMissedRollback)] = new DirectBlockTests().A_part_that_has_missed_a_rollback_is_not_committed,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
+        [nameof(PlantedBugs.HidesDirectWaits)] = new DirectWaitTests().The_younger_of_two_blocks_that_wait_at_different_owners_fails,
+        [nameof(PlantedBugs.WaitsBeforeClaim)] = new DirectWaitTests().A_waiter_that_is_in_the_way_of_a_claim_is_left_to_the_home,
+        [nameof(PlantedBugs.TrustsOldWaits)] =
+            () => Task.Run(() => new DirectWaitTests().Only_waits_that_have_stood_together_are_a_deadlock(251, isDeadlock: false)),
     };
 
     /// <summary><see cref="KeptLocksTests"/> plants its bug itself.</summary>

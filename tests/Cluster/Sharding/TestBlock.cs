@@ -18,6 +18,11 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     /// <summary>Null in READ COMMITTED.</summary>
     public TestSnapshot? Snapshot { get; init; }
 
+    /// <summary>Null when a statement that meets a lock is left to the home.</summary>
+    public TestWaits? Waits { get; init; }
+
+    public long Ticket => OwnerSessions.TicketOf(id);
+
     /// <summary>Owners that have answered a statement.</summary>
     public int Owners => parts.Count;
 
@@ -31,7 +36,7 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         foreach ((string name, IBankPlace place) in bank.Places)
         {
             int statements = parts.GetValueOrDefault(name);
-            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token, Snapshot, copy))
+            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token, Snapshot, copy, Waits))
             {
                 if (!losesAnswer)
                 {

@@ -172,4 +172,13 @@ internal static class PlantedBugs
 
     /// <summary>The home adopts a REPEATABLE READ block, and reads its own rows in a later view.</summary>
     public static bool AdoptsWithNewView { get; set; }
+
+    /// <summary>An owner reports no waits of direct transactions to the home.</summary>
+    public static bool HidesDirectWaits { get; set; }
+
+    /// <summary>The home takes the waits of an old report for present ones.</summary>
+    public static bool TrustsOldWaits { get; set; }
+
+    /// <summary>A direct statement goes on waiting for a row although a claim waits for it.</summary>
+    public static bool WaitsBeforeClaim { get; set; }
 }

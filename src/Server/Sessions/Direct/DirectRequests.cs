@@ -15,6 +15,7 @@ internal static class DirectRequests
         var reader = new MsgPackReader(bytes);
         return new DirectRequest(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
         {
+            LockTicket = reader.ReadInt64(),
             Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
                 (from.ReadString(), new DirectText(from.ReadString(), ReadIds(ref from), (ulong)from.ReadInt64()))),
             Spaces = ReadIds(ref reader),
@@ -40,6 +41,7 @@ internal static class DirectRequests
         writer.WriteBinary(request.Profile);
         writer.WriteBinary(request.Messages.Span);
         writer.WriteBlock(request.Block);
+        writer.WriteInt64(request.LockTicket);
         writer.WriteList(request.Prepared, static (to, statement) =>
         {
             to.WriteString(statement.Name);

@@ -8,9 +8,9 @@ using Picodata.Storage.Files;
 namespace Picodata.Server;
 
 /// <summary>
-/// Gathers <see cref="DirectWork"/> from all instances. The call has no arguments. Its answer is an array of two flat arrays.
-/// A client has its session's key, text, start, end, replicaset, block, the block's start and whether it has failed. Times are ticks,
-/// and 0 or an empty string means none. A lock has its block, space and mode.
+/// Gathers <see cref="DirectWork"/> from all instances. The call has no arguments. Its answer is an array of three flat arrays.
+/// A client has its session's key, text, start, end, replicaset, ticket, the block's start and whether it has failed. Times are ticks,
+/// and 0 or an empty string means none. A lock has its ticket, space and mode. A wait has the tickets of its waiter and its holder.
 /// </summary>
 internal static class DirectWorkCalls
 {
@@ -19,7 +19,7 @@ internal static class DirectWorkCalls
     /// <summary>Characters of a statement's text, as PostgreSQL's default <c>track_activity_query_size</c> in bytes.</summary>
     private const int LongestText = 1024;
 
-    private const int ClientFields = 8, LockFields = 3;
+    private const int ClientFields = 8, LockFields = 3, WaitFields = 2;
 
     private static readonly ReadOnlyMemory<byte> NoArguments = new byte[] { 0x90 };
 
@@ -69,17 +69,24 @@ internal static class DirectWorkCalls
     /// <summary>This instance's answer.</summary>
     public static ReadOnlyMemory<byte> Answer(DirectStatements statements)
     {
-        (List<DirectActivity> clients, IReadOnlyList<BlockLock> locks) = (statements.Activities(), statements.BlockLocks());
+        DirectWork work = statements.Describe();
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(2);
-        writer.WriteArrayHead(clients.Count * ClientFields);
-        clients.ForEach(client => Write(client, writer));
-        writer.WriteArrayHead(locks.Count * LockFields);
-        foreach (BlockLock held in locks)
+        writer.WriteArrayHead(3);
+        writer.WriteArrayHead(work.Clients.Count * ClientFields);
+        work.Clients.ForEach(client => Write(client, writer));
+        writer.WriteArrayHead(work.Locks.Count * LockFields);
+        foreach (TicketLock held in work.Locks)
         {
-            writer.WriteBinary(held.Block.ToByteArray());
+            writer.WriteInt64(held.Ticket);
             writer.WriteUInt64(held.SpaceId);
             writer.WriteInt64((int)held.Mode);
+        }
+
+        writer.WriteArrayHead(work.Waits.Count * WaitFields);
+        foreach (TicketWait wait in work.Waits)
+        {
+            writer.WriteInt64(wait.Waiter);
+            writer.WriteInt64(wait.Holder);
         }
 
         return writer.WrittenMemory;
@@ -93,8 +100,8 @@ internal static class DirectWorkCalls
         writer.WriteInt64(client.StartedAt.UtcTicks);
         writer.WriteInt64(client.EndedAt?.UtcTicks ?? 0);
         writer.WriteString(client.Replicaset ?? "");
-        writer.WriteBinary((client.Block?.Id ?? Guid.Empty).ToByteArray());
-        writer.WriteInt64(client.Block?.StartedAt.UtcTicks ?? 0);
+        writer.WriteInt64(client.LockTicket);
+        writer.WriteInt64(client.BlockStartedAt?.UtcTicks ?? 0);
         writer.WriteBoolean(client.IsFailed);
     }
 
@@ -109,14 +116,20 @@ internal static class DirectWorkCalls
                 Instance = instance,
                 EndedAt = TimeOf(reader.ReadInt64()),
                 Replicaset = reader.ReadString() is { Length: > 0 } replicaset ? replicaset : null,
-                Block = (new Guid(reader.ReadBinary()), TimeOf(reader.ReadInt64())) is (var id, { } startedAt) ? (id, startedAt) : null,
+                LockTicket = reader.ReadInt64(),
+                BlockStartedAt = TimeOf(reader.ReadInt64()),
                 IsFailed = reader.ReadBoolean(),
             });
         }
 
         for (int left = reader.ReadArrayHead() / LockFields; left > 0; left--)
         {
-            work.Locks.Add(new BlockLock(new Guid(reader.ReadBinary()), reader.ReadUInt32(), (TableLockMode)reader.ReadInt64()));
+            work.Locks.Add(new TicketLock(reader.ReadInt64(), reader.ReadUInt32(), (TableLockMode)reader.ReadInt64()));
+        }
+
+        for (int left = reader.ReadArrayHead() / WaitFields; left > 0; left--)
+        {
+            work.Waits.Add(new TicketWait(reader.ReadInt64(), reader.ReadInt64()));
         }
     }
 

@@ -67,7 +67,7 @@ internal sealed class JoinedPart
         isEntered = false;
         Transaction.StopWaiting();
         Transaction.EndStatement();
-        (Transaction.Ticket, Transaction.RowLockUse) = (0, RowLockUse.Queue);
+        Transaction.RowLockUse = RowLockUse.Queue;
         if (!isKept)
         {
             block.TakeBack();

@@ -380,6 +380,7 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
 
                 // Only the home knows whether such a holder is still open. It repeats the statement after the error.
                 bool isUncertain = Context.Evaluation.IsAway && Context.Transaction.MayWaitForEnded(result.Wait!);
+                Context.Evaluation.NeedsHome |= isUncertain;
                 return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
                     ? null
                     : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{target.Target.Table.Name}\"");

@@ -25,9 +25,9 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     private IDirectTicket Ticket => running!.Value.Ticket!;
 
     /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
-    public void Begin(RoundTerms terms, DirectLimits limits, SessionTransaction transaction, uint login)
+    public void Begin(RoundTerms terms, RoundWatch watch, SessionTransaction transaction, uint login)
     {
-        running = new Run(terms.Ticket, limits, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
+        running = new Run(terms.Ticket, watch, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
         (given, mayTravel, mostDrawn) = (terms.Drawn, terms.MayTravel, KeyedPlan.MostDraws);
         refusal.Require(
             terms.Ticket is null || (terms.Ticket.Version is { } version && (given?.LeaseVersion ?? version) == version),
@@ -62,7 +62,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
         if (!plan.IsBrief || (hasRunPlan && !isNested))
         {
-            run.Limits.Watch();
+            run.Watch.Start();
         }
 
         (hasRunPlan, mostDrawn) = (true, isNested ? mostDrawn : Drawn.Count + KeyedPlan.MostDraws);
@@ -131,7 +131,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
     public IShardedTransaction Begin(Transaction local, IsolationLevel isolation)
     {
-        running!.Value.Limits.Watch();
+        running!.Value.Watch.Start();
         mayTravel = false;
         return round.Coordinate();
     }
@@ -184,5 +184,5 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     }
 
     /// <summary>The running round, and what the session's catalog said at its start.</summary>
-    private readonly record struct Run(IDirectTicket? Ticket, DirectLimits Limits, long CatalogVersion, bool AreWritesAudited);
+    private readonly record struct Run(IDirectTicket? Ticket, RoundWatch Watch, long CatalogVersion, bool AreWritesAudited);
 }

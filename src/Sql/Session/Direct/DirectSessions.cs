@@ -25,7 +25,10 @@ public sealed class DirectSessions
     private int rented;
     private bool isClosing;
 
-    internal DirectSessions(SqlEngine engine) => this.engine = engine;
+    internal DirectSessions(SqlEngine engine) => (this.engine, Stops) = (engine, new RoundStops(engine.Time));
+
+    /// <summary>Ends rounds from outside.</summary>
+    public RoundStops Stops { get; }
 
     /// <summary>A session for one round; null when the engine ends, or does not know the user or a setting.</summary>
     /// <param name="profile">What <see cref="ISqlSession.DirectProfile"/> has given; not changed any more.</param>
@@ -99,6 +102,7 @@ public sealed class DirectSessions
     /// <summary>Completes when no statement runs any more, and none will.</summary>
     internal async Task CloseAsync()
     {
+        Stops.AddAll();
         lock (gate)
         {
             (isClosing, rented) = (true, rented + 1);

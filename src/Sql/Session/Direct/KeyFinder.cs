@@ -12,6 +12,9 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed class KeyFinder
 {
+    /// <summary>No cancel reaches the planning here.</summary>
+    private static readonly TimeSpan LongestPlanning = TimeSpan.FromMilliseconds(500);
+
     private readonly SessionCore core;
     private readonly SessionPlans plans;
     private readonly StatementRights rights;
@@ -61,7 +64,7 @@ public sealed class KeyFinder
         if (!hasLimit)
         {
             hasLimit = true;
-            core.Work.DirectLimits!.Begin(DirectLimits.LongestRun);
+            core.Work.Watch!.Begin(static age => age >= LongestPlanning ? HomeReason.TooLong : null);
         }
 
         try
@@ -143,7 +146,7 @@ public sealed class KeyFinder
     {
         Found.Clear();
         Deallocates = null;
-        core.Work.DirectLimits!.End();
+        core.Work.Watch!.End();
         HasCommands = BeginsBlock = HasCalls = HasHomeCommands = SetsRole = hasLimit = hasPlanned = changesPath = false;
     }
 

@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// An ordinary session that runs one round for a client whose own session is at the home (docs/internals/direct.md).
-/// A round that needs the client's session, waits or runs for long, or has an error that the home might not raise, is taken back.
+/// A round that needs the client's session, is stopped, or has an error that the home might not raise, is taken back.
 /// Used by one thread at a time.
 /// </summary>
 public sealed class RentedSession
@@ -16,13 +16,14 @@ public sealed class RentedSession
     private readonly RoundRefusal refusal;
     private readonly CarriedBlock carried;
     private readonly ClientStatements statements;
+    private readonly Func<TimeSpan, HomeReason?> obstacleAfter;
     private readonly byte[] profile;
 
     /// <param name="adopted">The settings of the client's profile.</param>
     internal RentedSession(SessionCore core, byte[] profile, List<(string Name, string Value)> adopted)
     {
         (this.core, this.profile, admission, round, refusal) = (core, profile, core.Direct!, core.Round!, core.Refusal!);
-        parts = new SessionParts(core);
+        (parts, obstacleAfter) = (new SessionParts(core), round.ObstacleAfter);
         carried = new CarriedBlock(core.Settings, core.Transaction);
         Sql = new SqlSession(core, parts);
         statements = new ClientStatements(core, parts.Plans, parts.Prepared);
@@ -45,17 +46,17 @@ public sealed class RentedSession
     /// <param name="messages">Gives the round's messages to <see cref="Sql"/>.</param>
     public async ValueTask<RoundOutcome> RunAsync(RoundTerms terms, Func<ValueTask> messages)
     {
-        DirectLimits limits = core.Work.DirectLimits!;
+        RoundWatch watch = core.Work.Watch!;
         var outcome = new RoundOutcome(HomeReason.Error);
         Keys.Clear();
-        limits.Begin(round.Block is null ? DirectLimits.LongestRun : DirectLimits.LongestRunInBlock);
+        watch.Begin(obstacleAfter);
         Sql.Enter();
         try
         {
             round.Begin(terms);
             core.Carried!.Begin(terms.Settings);
             core.Sequences.NoteDraws(terms.Taken, []);
-            admission.Begin(terms, limits, core.Transaction, core.Login.UserId);
+            admission.Begin(terms, watch, core.Transaction, core.Login.UserId);
             for (int i = 0; i < terms.Prepared.Count; i++)
             {
                 await statements.AddAsync(terms.Prepared[i].Name, terms.Prepared[i].Text).ConfigureAwait(false);
@@ -65,16 +66,18 @@ public sealed class RentedSession
             (BlockEnd end, SessionChange? change) = (Conclude(), ChangeOfSession());
             outcome = !round.HasRows || await TryKeepAsync(terms.Ticket!).ConfigureAwait(false)
                 ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }
-                : new RoundOutcome(terms.Ticket!.Refusal ?? (limits.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
+                : new RoundOutcome(terms.Ticket!.Refusal ?? (watch.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
         }
         catch (Exception error) when (!round.HasCommittedWrites && HomeReasons.Of(error) is { } reason)
         {
-            HomeReason own = !refusal.IsRefused ? reason : core.Transaction.IsStatementOpen ? HomeReason.Function : HomeReason.Command;
+            HomeReason own = !refusal.IsRefused || reason == HomeReason.LockWait ? reason
+                : core.Transaction.IsStatementOpen ? HomeReason.Function
+                : HomeReason.Command;
             outcome = new RoundOutcome(refusal.Reason ?? terms.Ticket?.Refusal ?? own) { Owner = refusal.Owner };
         }
         finally
         {
-            limits.End();
+            watch.End();
             await EndAsync(isAnswered: outcome.Refusal is null).ConfigureAwait(false);
         }
 

@@ -10,6 +10,9 @@ public readonly record struct RoundTerms(
     IDirectTicket? Ticket, IReadOnlyList<(string Name, DirectText Text)> Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
     CancellationToken Lost = default)
 {
+    /// <summary>The <see cref="Storage.Transaction.Ticket"/> of its transaction at all owners.</summary>
+    public long LockTicket { get; init; }
+
     /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
     public bool MayTravel { get; init; }
 

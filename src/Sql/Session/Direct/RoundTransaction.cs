@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// Owns the rows that the current round of a rented session reads and writes. That session's commit or rollback changes none of them.
 /// So the whole round can be taken back until <see cref="TryKeepAsync"/>.
 /// </summary>
-internal sealed class RoundTransaction(Database database, EvaluationContext evaluation, RoundRefusal refusal)
+internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evaluation, RoundRefusal refusal)
 {
     private RoundTerms terms;
     private IDirectBlock? part;
@@ -56,11 +56,12 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
         HasRows = true;
         bool keepsView = modes.Isolation != IsolationLevel.ReadCommitted;
         part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), terms.Lost, keepsView);
-        storage = Block is null ? database.BeginTransaction(modes.Isolation, modes.IsReadOnly) : part?.Transaction;
+        storage = Block is null ? engine.Database.BeginTransaction(modes.Isolation, modes.IsReadOnly) : part?.Transaction;
         refusal.Require(
             storage is not null && (Block?.Snapshot is not { } snapshot || Ticket.TryUseSnapshot(snapshot.Cut, storage)),
             HomeReason.Unavailable);
-        return storage!;
+        storage!.Ticket = terms.LockTicket;
+        return storage;
     }
 
     /// <summary>Takes the snapshot of a block that <see cref="LacksSnapshot"/>.</summary>
@@ -107,8 +108,21 @@ internal sealed class RoundTransaction(Database database, EvaluationContext eval
 
     /// <summary>True when the home would raise this error too, as long as the ticket holds.</summary>
     public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused
-        && (DataErrors.Include(error)
-            || (storage is { KeepsView: true } && error is DbException { SqlState: SqlStates.SerializationFailure }));
+        && (error as DbException)?.SqlState switch
+        {
+            SqlStates.QueryCanceled or SqlStates.LockNotAvailable => true,
+            SqlStates.SerializationFailure => storage is { KeepsView: true },
+
+            // The cycle may pass through the rebalancer's lock, which gives way at the home.
+            SqlStates.DeadlockDetected => !Ticket.HasTableClaims,
+            _ => DataErrors.Include(error),
+        };
+
+    /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>
+    public HomeReason? ObstacleAfter(TimeSpan age) =>
+        terms.Lost.IsCancellationRequested || engine.Direct.Stops.Take(terms.LockTicket)
+            ? HomeReason.Unavailable
+            : terms.Ticket?.ObstacleAfter(age, storage);
 
     /// <summary>
     /// Adds the round to its block, or else commits it. A round that was rolled back only checks what it has read.

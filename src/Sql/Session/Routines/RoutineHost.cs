@@ -19,7 +19,7 @@ internal sealed class RoutineHost(
     SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, OwnerRights ownerRights,
     MemoryShare share, PendingNotices notices, StatementFrame frame, StatementRights rights, SpreadStatements spread,
     SessionPlans plans, StatementRunner runner, Portals portals, TransactionUndo undo, TransactionControl control,
-    Lazy<SessionCommands> commands, DirectLimits? directLimits) : IRoutineSession
+    Lazy<SessionCommands> commands, RoundWatch? watch) : IRoutineSession
 {
     private int subtransactions;
 
@@ -42,7 +42,7 @@ internal sealed class RoutineHost(
             rights.CheckExecute(function);
         }
 
-        directLimits?.Watch();
+        watch?.Start();
         StatementMemory variables = evaluation.Feature<RoutineCalls>().Memory;
         bool hasSpread = engine.Options.Shards?.HasSpread == true || transaction.Elsewhere is not null;
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);

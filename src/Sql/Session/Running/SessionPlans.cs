@@ -220,7 +220,7 @@ internal sealed class SessionPlans(
     {
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         counts.Count(SqlEvent.PlanMade);
-        work.DirectLimits?.Watch();
+        work.Watch?.Start();
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
         var options = new BindOptions

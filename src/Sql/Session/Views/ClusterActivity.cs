@@ -3,10 +3,11 @@ using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
-/// <summary>Lists all sessions and their table locks for one reader, with the direct work of their clients.</summary>
+/// <summary>Lists all sessions, their table locks and their waits for one reader, with the direct work of their clients.</summary>
 internal sealed class ClusterActivity(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionIdentity identity, PendingNotices notices)
 {
@@ -20,11 +21,13 @@ internal sealed class ClusterActivity(
     /// <param name="withDirectWork">True asks all instances, and blocks meanwhile.</param>
     public List<SessionEntry> Sessions(bool withDirectWork)
     {
-        Dictionary<long, DirectActivity> direct = withDirectWork ? BySession(Ask()) : [];
+        DirectWork work = withDirectWork ? Ask() : new();
+        (Dictionary<long, DirectActivity> direct, HashSet<long> waiters) = (BySession(work), [.. work.Waits.Select(wait => wait.Waiter)]);
         (UserCatalog users, uint actor) = (transaction.Users, identity.ActorId);
         return [.. engine.Sessions.All.Select(session => users.HasRightsOf(actor, session.Login.UserId)
-            ? session.Activity.Describe(direct.TryGetValue(session.DirectKey, out DirectActivity own) ? own : null)
-            : session.Activity.Describe(null) with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
+            ? session.Activity.Describe(
+                direct.TryGetValue(session.DirectKey, out DirectActivity own) ? own : null, waiters.Contains(own.LockTicket))
+            : session.Activity.Describe(null, false) with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
     }
 
     /// <summary>Asks all instances, and blocks meanwhile.</summary>
@@ -32,13 +35,12 @@ internal sealed class ClusterActivity(
     {
         DirectWork work = Ask();
         Dictionary<long, DirectActivity> direct = BySession(work);
-        ILookup<Guid, BlockLock> ofBlocks = work.Locks.ToLookup(held => held.Block);
+        ILookup<long, TicketLock> away = work.Locks.ToLookup(held => held.Ticket);
         CatalogSnapshot catalog = transaction.Catalog.Catalog;
         var locks = new List<LockEntry>();
         foreach (SqlSession session in engine.Sessions.All)
         {
-            IEnumerable<BlockLock> away = direct.GetValueOrDefault(session.DirectKey).Block is var (id, _) ? ofBlocks[id] : [];
-            locks.AddRange(session.Activity.Locks(catalog, away));
+            locks.AddRange(session.Activity.Locks(catalog, away[direct.GetValueOrDefault(session.DirectKey).LockTicket]));
         }
 
         locks.AddRange(engine.Named.All.SelectMany(
@@ -46,8 +48,42 @@ internal sealed class ClusterActivity(
         return locks;
     }
 
+    /// <summary>Runs pg_blocking_pids. It may ask all instances, and block meanwhile.</summary>
+    public IEnumerable<int> BlockersOf(int processId)
+    {
+        SqlSession? waiter = engine.Sessions.Find(processId);
+        IReadOnlyList<long> tickets = waiter is not null && engine.Options.Shards is { HasSpread: true } ? TicketsAwaitedBy(waiter) : [];
+        List<Transaction?> blockers = [.. waiter?.Activity.Storage?.Blockers() ?? [], .. engine.Options.Shards?.HoldersOf(tickets) ?? []];
+        List<int> advisory = engine.AdvisoryLocks.BlockersOf(processId);
+        if (blockers.Count + tickets.Count + advisory.Count == 0)
+        {
+            return []; // The web UI asks about every active session, and few of them wait.
+        }
+
+        HashSet<long> direct = tickets.Any(ticket => ticket < 0)
+            ? [.. Ask().Clients.Where(client => tickets.Contains(client.LockTicket)).Select(client => client.SessionKey)]
+            : [];
+        return engine.Sessions.All.Where(session => blockers.Contains(session.Activity.Storage) || direct.Contains(session.DirectKey))
+            .Select(session => session.ProcessId)
+            .Concat(engine.Named.All.Where(prepared => blockers.Contains(prepared.Holder)).Select(_ => 0))
+            .Concat(advisory.Select(holder => Math.Max(holder, 0)))
+            .Distinct().Order();
+    }
+
     private static Dictionary<long, DirectActivity> BySession(DirectWork work) =>
         work.Clients.DistinctBy(client => client.SessionKey).ToDictionary(client => client.SessionKey);
+
+    private IReadOnlyList<long> TicketsAwaitedBy(SqlSession session)
+    {
+        if (session.Activity.Storage is { } own)
+        {
+            return engine.Options.Shards!.TicketsAwaitedBy(own);
+        }
+
+        DirectWork work = Ask();
+        long ticket = work.Waits.Count == 0 ? 0 : work.Clients.Find(client => client.SessionKey == session.DirectKey).LockTicket;
+        return [.. work.Waits.Where(wait => wait.Waiter == ticket).Select(wait => wait.Holder)];
+    }
 
     /// <summary>A statement waits for a silent instance only once.</summary>
     private DirectWork Ask()

@@ -18,21 +18,23 @@ internal sealed class SessionActivity(
     private bool IsAtRest => !work.IsRunning && !transaction.InBlock;
 
     /// <param name="direct">What the client's instance has reported; null for nothing. It counts only while the session is at rest.</param>
-    public SessionEntry Describe(DirectActivity? direct) => direct is not { } away || !IsAtRest ? Own() : Own() with
+    /// <param name="isWaiting">That direct statement waits for a lock.</param>
+    public SessionEntry Describe(DirectActivity? direct, bool isWaiting) => direct is not { } away || !IsAtRest ? Own() : Own() with
     {
-        TransactionStart = (away.Block?.StartedAt ?? (away.EndedAt is null ? away.StartedAt : null)) is { } began
+        TransactionStart = (away.BlockStartedAt ?? (away.EndedAt is null ? away.StartedAt : null)) is { } began
             ? EvaluationContext.TimestampOf(began)
             : null,
         QueryStart = EvaluationContext.TimestampOf(away.StartedAt),
         StateChange = EvaluationContext.TimestampOf(away.EndedAt ?? away.StartedAt),
-        State = away.EndedAt is null ? "active" : away.Block is null ? "idle"
+        State = away.EndedAt is null ? "active" : away.BlockStartedAt is null ? "idle"
             : away.IsFailed ? "idle in transaction (aborted)" : "idle in transaction",
         Query = away.Query,
+        IsWaiting = isWaiting && away.EndedAt is null,
         Direct = away,
     };
 
-    /// <param name="away">The locks of the client's direct block at its owners.</param>
-    public IEnumerable<LockEntry> Locks(CatalogSnapshot catalog, IEnumerable<BlockLock> away) => namedLocks.Describe(
+    /// <param name="away">The locks of the client's direct transaction at its owners.</param>
+    public IEnumerable<LockEntry> Locks(CatalogSnapshot catalog, IEnumerable<TicketLock> away) => namedLocks.Describe(
         catalog, login.ProcessId, (transaction.Storage?.TableLocks() ?? []).Union(away.Select(held => (held.SpaceId, held.Mode, true))));
 
     private SessionEntry Own() => new(login.ProcessId, login.Name, login.Options.Database)

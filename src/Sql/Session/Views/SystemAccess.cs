@@ -193,22 +193,7 @@ internal sealed class SystemAccess(
 
     IReadOnlyCollection<LockEntry> ISystemAccess.Locks => activity.Locks();
 
-    IEnumerable<int> ISystemAccess.BlockersOf(int processId)
-    {
-        IReadOnlyList<Transaction> blockers = engine.Sessions.Find(processId)?.Activity.Storage is { } waiter
-            ? [.. waiter.Blockers(), .. engine.Options.Shards?.BlockersOf(waiter) ?? []]
-            : [];
-        List<int> advisory = engine.AdvisoryLocks.BlockersOf(processId);
-        if (blockers.Count == 0 && advisory.Count == 0)
-        {
-            return []; // The web UI asks about every active session, and few of them wait.
-        }
-
-        return engine.Sessions.All.Where(session => blockers.Contains(session.Activity.Storage)).Select(session => session.ProcessId)
-            .Concat(engine.Named.All.Where(prepared => blockers.Contains(prepared.Holder)).Select(_ => 0))
-            .Concat(advisory.Select(holder => Math.Max(holder, 0)))
-            .Distinct().Order();
-    }
+    IEnumerable<int> ISystemAccess.BlockersOf(int processId) => activity.BlockersOf(processId);
 
     IReadOnlyCollection<PreparedTransactionEntry> ISystemAccess.PreparedTransactions
     {

@@ -41,7 +41,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT pg_backend_pid() FROM {t} WHERE id = {key}")]
     [InlineData("SELECT current_setting('application_name') FROM {t} WHERE id = {key}")]
     [InlineData("SELECT set_config('work_mem', '8MB', false) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT pg_sleep(0) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT setseed(0.5) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_notify('channel', '') FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_advisory_xact_lock(1) FROM {t} WHERE id = {key}")]

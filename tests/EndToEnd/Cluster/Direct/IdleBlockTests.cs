@@ -5,7 +5,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>A block that waits for its client stays at its owners until somebody needs its locks (docs/internals/direct.md).</summary>
+/// <summary>A block that waits for its client stays at its owners until somebody needs its tables (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class IdleBlockTests(DirectCluster cluster)
@@ -33,7 +33,7 @@ public sealed class IdleBlockTests(DirectCluster cluster)
     [InlineData("i1", "UPDATE {t} SET n = 7")]
     [InlineData("i2", "UPDATE {t} SET n = 7 WHERE id = {key}")]
     [InlineData("i3", "LOCK TABLE {t}")]
-    public async Task It_moves_to_the_home_when_somebody_waits_for_it(string instance, string wanting)
+    public async Task The_home_names_it_when_somebody_waits_for_it(string instance, string wanting)
     {
         string t = await cluster.TableAsync();
         await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance), waiter = await cluster.Processes["i2"].OpenAsync();

@@ -46,28 +46,6 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
     }
 
     [Fact]
-    public async Task A_short_wait_ends_at_the_owner()
-    {
-        string t = await cluster.TableAsync(), add = $"UPDATE {t} SET n = n + 1 WHERE id = {cluster.Keys[0]} RETURNING n";
-        await using NpgsqlConnection holder = await cluster.Processes["i1"].OpenAsync(), waiter = await cluster.Processes["i3"].OpenAsync();
-        string hasWaited =
-            $"SELECT state = 'active' AND clock_timestamp() - query_start > '60 ms' FROM pg_stat_activity WHERE pid = {waiter.ProcessID}";
-
-        // On a slow machine the holder may commit too late.
-        await cluster.Processes.UntilAsync("a statement that has waited is direct", async () =>
-        {
-            await RunAsync(holder, "BEGIN ISOLATION LEVEL SERIALIZABLE");
-            int held = (int)(await RunAsync(holder, add))!;
-            Task<object?> waiting = RunAsync(waiter, add);
-            await Poll.TryUntilAsync(async () => await RunAsync(holder, hasWaited) is true, seconds: 1, pauseMs: 10);
-            await RunAsync(holder, "COMMIT");
-
-            Assert.Equal(held + 1, await waiting);
-            return await RunAsync(holder, WasDirect(waiter)) is true;
-        });
-    }
-
-    [Fact]
     public async Task Direct_statements_go_on_beside_a_shared_lock()
     {
         string t = await cluster.TableAsync();

@@ -20,6 +20,10 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
     /// <summary>Not null when another replicaset has all buckets.</summary>
     public string? Other { get; init; }
 
+    public HomeReason? Obstacle { get; init; }
+
+    public HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) => Obstacle;
+
     public bool Has(SpreadTable table, bool writes) => true;
 
     public bool HasCopy(uint spaceId, bool locksKeys) => locksKeys || spaceId != Changing;

@@ -1,4 +1,5 @@
 using Picodata.Harness;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
@@ -56,24 +57,44 @@ public sealed class RentedSessionTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(499, null)]
-    [InlineData(500, HomeReason.TooLong)]
-    public async Task The_time_of_a_round_can_run_out_between_its_statements(int milliseconds, HomeReason? refusal)
+    [InlineData("nothing", null)]
+    [InlineData("another round", null)]
+    [InlineData("the client", HomeReason.Unavailable)]
+    [InlineData("the stream", HomeReason.Unavailable)]
+    [InlineData("the ticket", HomeReason.TooLong)]
+    public async Task A_round_runs_until_something_stops_it_even_between_its_statements(string stopper, HomeReason? refusal)
     {
         RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
         var output = new TextOutput(session.Sql);
+        var ticket = new OpenTicket { Obstacle = stopper == "the ticket" ? HomeReason.TooLong : null };
+        var terms = new RoundTerms(ticket, [], MayCommit: true, Lost: new CancellationToken(stopper == "the stream")) { LockTicket = -1 };
+        places.Engines["owner1"].Direct.Stops.Add(stopper switch { "the client" => -1, "another round" => -2, _ => 0 });
 
-        RoundOutcome outcome = await session.RunAsync(new RoundTerms(new OpenTicket(), [], MayCommit: true), async () =>
+        RoundOutcome outcome = await session.RunAsync(terms, async () =>
         {
             await session.Sql.ParseAsync("", Add, [], default);
             await session.Sql.ExecuteAsync(await session.Sql.BindAsync("", "", [], [], default), 0, output, default);
-            time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            time.Advance(TimeSpan.FromHours(1));
             await session.Sql.ExecuteAsync(await session.Sql.BindAsync("", "", [], [], default), 0, output, default);
             await session.Sql.SyncAsync(output, default);
         });
         session.GiveBack();
 
         Assert.Equal(refusal, outcome.Refusal);
+    }
+
+    [Fact]
+    public async Task An_engine_that_closes_stops_its_rounds()
+    {
+        int timers = time.Timers;
+        Task<RoundOutcome> sleeping = Task.Run(() => RunAsync("select pg_sleep(1e6) from t where id = 1", null, new OpenTicket()));
+        await Poll.UntilAsync(() => time.Timers > timers);
+
+        Task closed = places.Engines["owner1"].Direct.CloseAsync();
+        time.Advance(RoundWatch.Interval);
+
+        Assert.Equal(HomeReason.Unavailable, (await sleeping.WaitAsync(TimeSpan.FromMinutes(1))).Refusal);
+        await closed;
     }
 
     [Fact]

@@ -1,0 +1,74 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// Has one client's running round taken back, wherever it runs (docs/internals/direct.md). The client's session then repeats the round,
+/// and decides whether a cancel applies to it. So a stop that hits the wrong round costs only time. Thread-safe.
+/// </summary>
+internal sealed class RoundStopper(DirectStatements direct)
+{
+    private readonly Lock gate = new();
+
+    /// <summary>The running round's last request. The owner is null for this instance.</summary>
+    private (DirectOwner? Owner, DirectRequest Request)? sent;
+
+    private HomeReason? reason;
+    private volatile bool isRunning;
+    private bool isAbandoned;
+
+    public bool IsRunning => isRunning;
+
+    public void Begin()
+    {
+        lock (gate)
+        {
+            (isRunning, reason) = (true, isAbandoned ? HomeReason.Error : null);
+        }
+    }
+
+    /// <summary>As <see cref="DirectStatements.RunAsync"/>, unless the round was stopped before.</summary>
+    public ValueTask<DirectReply> RunAsync(DirectOwner? owner, DirectRequest request, RentedSession? rented = null)
+    {
+        bool isStopped;
+        lock (gate)
+        {
+            (sent, isStopped) = ((owner, request), reason is not null);
+        }
+
+        if (isStopped)
+        {
+            rented?.GiveBack();
+            return default;
+        }
+
+        return direct.RunAsync(owner, request, rented);
+    }
+
+    /// <summary>Returns why the round was asked to stop; null when it was not.</summary>
+    public HomeReason? End()
+    {
+        lock (gate)
+        {
+            (isRunning, sent) = (false, null);
+            return reason;
+        }
+    }
+
+    /// <summary>Does nothing between rounds, unless it is for good.</summary>
+    /// <param name="forGood">The connection is ending, so no later round may begin.</param>
+    public void Stop(HomeReason why, bool forGood = false)
+    {
+        (DirectOwner? Owner, DirectRequest Request)? running;
+        lock (gate)
+        {
+            running = reason is null ? sent : null;
+            (reason, isAbandoned) = (reason ?? why, isAbandoned || forGood);
+        }
+
+        if (running is var (owner, request))
+        {
+            direct.Stop(owner, request);
+        }
+    }
+}
