@@ -76,7 +76,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);
             }
 
-            if (!reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
+            if ((MayBeDirect && DirectRound.IsArriving(reader.Unread))
+                || !reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
             {
                 await SharedThread.LeaveIf(wasWaiting, WaitAsync());
                 wasWaiting = false;

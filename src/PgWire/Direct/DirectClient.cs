@@ -201,6 +201,11 @@ internal sealed class DirectClient : IDisposable
             return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
         }
 
+        if (round.Messages.Length > DirectRound.LongestBrief)
+        {
+            await PoolThread.Reach;
+        }
+
         byte[]? settings = InBlock || round.Named is not null ? null : session.Settings;
         RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff, settings).ConfigureAwait(false);
         if (round.IsQuery && Status != TransactionStatus.Failed && finding.Keys.Deallocates is { } name && round.TryClose(name))

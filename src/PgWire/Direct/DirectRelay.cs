@@ -49,7 +49,7 @@ internal sealed partial class DirectRelay(
                 ValueTask<int> running = TryRunAsync(buffer, cancel);
                 isGuest = !running.IsCompleted;
                 long taken = await running.ConfigureAwait(false);
-                if (taken == 0 && (taken = await PassOnAsync(buffer, cancel).ConfigureAwait(false)) == 0)
+                if (taken == 0 && (AwaitsRest(buffer) || (taken = await PassOnAsync(buffer, cancel).ConfigureAwait(false)) == 0))
                 {
                     break;
                 }
@@ -105,6 +105,9 @@ internal sealed partial class DirectRelay(
         stepping.Release();
         await Upstream.DisposeAsync().ConfigureAwait(false);
     }
+
+    private bool AwaitsRest(in ReadOnlySequence<byte> buffer) =>
+        home.Rest?.Profile is not null && direct.Places.IsSpread && DirectRound.IsArriving(buffer);
 
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)

@@ -18,8 +18,11 @@ internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnly
 /// </summary>
 internal sealed class DirectRound
 {
-    /// <summary>Bytes. A longer round goes to the home.</summary>
-    private const int Longest = 16 * 1024;
+    /// <summary>Bytes. A longer round is not handled on a thread that serves many clients.</summary>
+    public const int LongestBrief = 16 * 1024;
+
+    /// <summary>A longer round goes to the home, because these bytes count in no session's memory.</summary>
+    private const int Longest = 64 * 1024;
 
     /// <summary>Of the prepared statements that it names. All these texts must fit into one request.</summary>
     private const int MostPreparedCharacters = 2 * DirectText.Longest;
@@ -84,6 +87,32 @@ internal sealed class DirectRound
         {
             return null; // The session will raise the error.
         }
+    }
+
+    /// <summary>
+    /// True when these bytes may be the beginning of a direct round, and end inside a message. The client is still sending then, so it
+    /// does not wait for an answer to the earlier messages.
+    /// </summary>
+    public static bool IsArriving(in ReadOnlySequence<byte> buffer)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        while (reader.TryRead(out byte type) && (MayBegin(type) || type is (byte)'C' or (byte)'D' or (byte)'E' or (byte)'S'))
+        {
+            if (!reader.TryReadBigEndian(out int length))
+            {
+                return reader.Consumed < Longest;
+            }
+
+            long body = (long)length - sizeof(int);
+            if (body < 0 || reader.Consumed + body > Longest || body > reader.Remaining || type is (byte)'Q' or (byte)'S')
+            {
+                return body > reader.Remaining && reader.Consumed + body <= Longest;
+            }
+
+            reader.Advance(body);
+        }
+
+        return false;
     }
 
     /// <summary>True for the types of messages with which the statements of a direct round can begin.</summary>

@@ -16,6 +16,11 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
     /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
     public async ValueTask<DirectReply> RunAsync(IDirectRows? rows, CancellationToken lost)
     {
+        if (request.Messages.Length > DirectRound.LongestBrief)
+        {
+            await PoolThread.Reach;
+        }
+
         IDirectTicket? ticket = rows?.Begin();
         if ((ticket?.WaitForChanges(request.Spaces)
             ?? (request.Bucket is { } bucket ? ticket?.WaitForPrepared(request.Spaces, bucket) : null)) is { } obstacle)

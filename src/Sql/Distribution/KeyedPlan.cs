@@ -10,10 +10,10 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class KeyedPlan
 {
-    /// <summary>Each value of a sequence may cost a round trip, so a statement that needs more runs at the home.</summary>
+    /// <summary>A statement that needs more values for which it <see cref="AsksOften"/> is faster at the home.</summary>
     public const int MostDraws = 16;
 
-    /// <summary>Rows at one replicaset. A longer scan would use up much of the time of a round, so it runs at the home.</summary>
+    /// <summary>Rows at one replicaset. The home has more ways to send a longer scan to its rows.</summary>
     private const int MostScanned = 10_000;
 
     private KeyedPlan()
@@ -99,17 +99,21 @@ internal sealed class KeyedPlan
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
             SequenceOid = SequenceOf(drawn),
-            Draws = found.Draws > 0,
-            LeadingDraw = found.Draws == 1 && drawn is null ? LeadingDrawOf(root) : 0,
+            Draws = found.Draws.Count > 0,
+            LeadingDraw = found.Draws.Count == 1 && drawn is null ? LeadingDrawOf(root) : 0,
             KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
             LikelyRefusal = found.Scanned.Count > 0 ? HomeReason.NoKey
                 : root is not InsertNode insert ? null
-                : found.Draws > 0 && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
+                : found.Draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
+                    && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
                 : !insert.Table.ForeignKeys.All(key => IsAtOwners(catalog.FindTableBySpace(key.ParentSpace))) ? HomeReason.HomeTable
                 : null,
         };
     }
+
+    /// <summary>True unless the sequence is known to give an owner many values for each round trip to the home.</summary>
+    public static bool AsksOften(SequenceDef? sequence) => sequence is not { Cache: >= MostDraws };
 
     /// <summary>True for a global table of the users. Every replicaset has its rows.</summary>
     public static bool IsCopied(Relation? relation) => relation is TableDef

@@ -27,8 +27,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     public List<WriteNode> Writes { get; } = [];
 
-    /// <summary>The number of the plan's further calls of nextval.</summary>
-    public int Draws { get; private set; }
+    /// <summary>The plan's further calls of nextval.</summary>
+    public List<BoundExpression> Draws { get; } = [];
 
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
@@ -87,7 +87,11 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     private bool Add(BoundExpression? expression, PlanNode? row) =>
         expression is null || ReferenceEquals(expression, drawn) || !ExpressionRewriter.Any(expression, step =>
         {
-            Draws += step is BoundCall { Function.Name: "nextval" } ? 1 : 0;
+            if (step is BoundCall { Function.Name: "nextval" })
+            {
+                Draws.Add(step);
+            }
+
             return step is SubPlanExpression inner && !Add(inner, row);
         });
 

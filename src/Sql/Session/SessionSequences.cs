@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 
 /// <summary>Sequences as one session sees them: <c>currval</c> and <c>lastval</c> know what it has drawn itself.</summary>
 internal sealed class SessionSequences(
-    SessionTransaction transaction, SessionIdentity identity, EvaluationContext evaluation, DirectAdmission? direct) : ISequenceAccess
+    SessionTransaction transaction, SessionIdentity identity, EvaluationContext evaluation, RoundDraws? direct) : ISequenceAccess
 {
     private readonly HashSet<(AccessCommand, uint)> allowed = [];
     private UserCatalog? askedBy;

@@ -77,6 +77,8 @@ public sealed partial class ApplicationTests : IDisposable
         foreach (string door in doors[1..])
         {
             Scraped counts = await Scraped.FromAsync(door);
+            Console.WriteLine($"{counts.Sum("pico_sql_direct_statements_total")} direct statements; at the home: "
+                + string.Join(", ", counts.Series("pico_sql_home_transactions_total").Where(reason => reason.Value > 0)));
             Assert.InRange(counts.Sum("pico_sql_direct_statements_total"), 100, double.MaxValue);
             Assert.InRange(counts.Sum("pico_sql_direct_blocks_total"), 5, double.MaxValue);
         }

@@ -6,21 +6,18 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives the statements of a rented session the tables, rows and sequence values that the round's ticket allows
-/// (docs/internals/direct.md). A client's own session has no such object.
+/// Gives the statements of a rented session the tables and rows that the round's ticket allows (docs/internals/direct.md).
+/// A client's own session has no such object.
 /// </summary>
 internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal) : ISpreadAccess
 {
     private Run? running;
-    private DrawnValue? given;
-    private int mostDrawn;
     private bool hasRunPlan;
 
     /// <summary>True until a round that was placed without a key has used spread rows.</summary>
     private bool mayTravel;
 
-    /// <summary>The values that the round has drawn here, whatever its outcome.</summary>
-    public List<DrawnValue> Drawn { get; } = [];
+    public RoundDraws Draws { get; } = new(evaluation);
 
     private IDirectTicket Ticket => running!.Value.Ticket!;
 
@@ -28,16 +25,17 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     public void Begin(RoundTerms terms, RoundWatch watch, SessionTransaction transaction, uint login)
     {
         running = new Run(terms.Ticket, watch, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
-        (given, mayTravel, mostDrawn) = (terms.Drawn, terms.MayTravel, KeyedPlan.MostDraws);
+        mayTravel = terms.MayTravel;
+        Draws.Begin(terms);
         refusal.Require(
-            terms.Ticket is null || (terms.Ticket.Version is { } version && (given?.LeaseVersion ?? version) == version),
+            terms.Ticket is null || (terms.Ticket.Version is { } version && (terms.Drawn?.LeaseVersion ?? version) == version),
             HomeReason.Unavailable);
     }
 
     public void End()
     {
-        (running, given, hasRunPlan) = (null, null, false);
-        Drawn.Clear();
+        (running, hasRunPlan) = (null, false);
+        Draws.End();
     }
 
     /// <summary>Requires that the rights are as current as those of a statement. Without a ticket they may be of any age.</summary>
@@ -65,7 +63,8 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             run.Watch.Start();
         }
 
-        (hasRunPlan, mostDrawn) = (true, isNested ? mostDrawn : Drawn.Count + KeyedPlan.MostDraws);
+        hasRunPlan = true;
+        Draws.BeginStatement();
     }
 
     /// <summary>Requires that a query has all its rows here. It reads the newest ones, so the round's branches cannot serve it.</summary>
@@ -95,20 +94,17 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         : bucket is not { } only || !Ticket.IsHere(spread, only) || Ticket.Admits(spread, only),
         HomeReason.Unavailable);
 
-    /// <summary>The value that a plan's key is going to get from its sequence; null when that is not known.</summary>
-    public long? DrawnFor(KeyedPlan keyed) => given is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
-
     /// <summary>
     /// A run that may read any bucket is left to a home that has some. So is one in a stable function that shares its caller's view: other
     /// owners would show it newer rows than this one.
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
-        List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, DrawnFor(keyed));
+        List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, Draws.DrawnFor(keyed));
         refusal.Require(!accesses.Exists(access => access.IsUnkeyed && Ticket.HomeHasBuckets(access.Table)), HomeReason.NoKey);
 
         // Another owner would draw new values, and leave a gap.
-        if (mayTravel && Drawn.Count == 0 && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
+        if (mayTravel && Draws.Drawn is [] && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
         {
             throw refusal.SendTo(first);
         }
@@ -134,37 +130,6 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         running!.Value.Watch.Start();
         mayTravel = false;
         return round.Coordinate();
-    }
-
-    /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
-    public long Draw(SequenceDef sequence)
-    {
-        if (given is { } key && key.SequenceOid == sequence.Oid)
-        {
-            given = null;
-            return key.Value;
-        }
-
-        return DrawNextAsync(sequence).AsTask().GetAwaiter().GetResult().Value;
-    }
-
-    /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
-    public async ValueTask DrawAheadAsync(SequenceDef sequence) => given = await DrawNextAsync(sequence).ConfigureAwait(false);
-
-    /// <summary>Returns null when the home gives no value.</summary>
-    public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>
-        await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
-            ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
-            : null;
-
-    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence)
-    {
-        DrawnValue? value = running?.Ticket is { } ticket && Drawn.Count < mostDrawn
-            ? await DrawAsync(ticket.Rows, sequence).ConfigureAwait(false)
-            : null;
-        evaluation.RequireHome(when: value is null);
-        Drawn.Add(value!.Value);
-        return value.Value;
     }
 
     private bool HasTables(KeyedPlan keyed)

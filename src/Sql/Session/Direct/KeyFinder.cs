@@ -116,7 +116,7 @@ public sealed class KeyFinder
         }
 
         // With CACHE 1 the home could often not use the value for a row of its own buckets, which would leave a gap.
-        return sequence.Cache > 1 ? await DirectAdmission.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
+        return sequence.Cache > 1 ? await RoundDraws.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
     }
 
     /// <summary>Null unless the parameters name exactly one bucket.</summary>

@@ -81,7 +81,7 @@ public sealed class RentedSession
             await EndAsync(isAnswered: outcome.Refusal is null).ConfigureAwait(false);
         }
 
-        return outcome with { Drawn = [.. admission.Drawn] };
+        return outcome with { Drawn = [.. admission.Draws.Drawn] };
     }
 
     /// <inheritdoc cref="RoundTransaction.MayAnswerWith"/>
@@ -180,7 +180,7 @@ public sealed class RentedSession
         }
 
         // The client's instance could not tell whether a value or a statement has come before or after the discard.
-        Discards added = (admission.Drawn.Count > 0 ? Discards.Sequences : 0) | (core.Statements.Count > 0 ? Discards.Statements : 0);
+        Discards added = (admission.Draws.Drawn is [] ? 0 : Discards.Sequences) | (core.Statements.Count > 0 ? Discards.Statements : 0);
         refusal.Require(round.Block is null && (client.Discards & added) == 0, HomeReason.Command);
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),

@@ -240,7 +240,7 @@ internal sealed class SpreadStatements(
         // A trigger may change a key. That does not matter for placed tables, which need all their buckets here.
         if (plan.Keyed is not { } keyed || !MayStayHere
             || !(keyed.Tables is [{ Replicaset: not null }, ..] || (keyed.KeepsKeys && !(keyed.Writes && plan.CallsRoutines)))
-            || keyed.BucketOf(parameters, evaluation, direct?.DrawnFor(keyed)) is not { } bucket)
+            || keyed.BucketOf(parameters, evaluation, direct?.Draws.DrawnFor(keyed)) is not { } bucket)
         {
             return false;
         }

@@ -344,7 +344,7 @@ internal sealed class StatementRunner(
     private ValueTask PrepareDrawsAsync(KeyedPlan keyed)
     {
         transaction.WaitsForOwners |= keyed.LeadingDraw == 0 || frame.Call is not null;
-        return transaction.WaitsForOwners ? default : direct!.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw));
+        return transaction.WaitsForOwners ? default : direct!.Draws.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw));
     }
 
     /// <summary>Reports a successful run to the audit log and to monitoring.</summary>

@@ -84,6 +84,24 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
         }
     }
 
+    [Theory]
+    [InlineData(100, "INSERT INTO {t} (k) SELECT {key} FROM generate_series(1, 3000)", 3000)]
+    [InlineData(1, "DO $$ BEGIN FOR i IN 1..40 LOOP INSERT INTO {t} (k) VALUES ({key}); END LOOP; END $$", 40)]
+    public async Task Many_values_are_drawn_without_the_session(int cache, string sql, long count)
+    {
+        (string t, NpgsqlConnection client) = await TableAsync("i2", $"id bigint GENERATED ALWAYS AS IDENTITY (CACHE {cache}), {ByK}");
+        await using (client)
+        {
+            await cluster.Processes.UntilAsync("the rows are inserted at their owner", async () =>
+            {
+                await cluster.AtHomeAsync($"DELETE FROM {t}");
+                return (await cluster.TellAsync(client, sql.Replace("{t}", t).Replace("{key}", $"{cluster.Keys[0]}"))).IsDirect;
+            });
+
+            Assert.Equal($"{count} true", await RunAsync(client, $"SELECT count(DISTINCT id) || ' ' || (max(id) = lastval()) FROM {t}"));
+        }
+    }
+
     [Fact]
     public async Task An_error_before_the_serial_column_loses_no_value()
     {

@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Answers of up to 1 MiB need no home (docs/internals/direct.md).</summary>
+/// <summary>Requests of up to 64 KiB and answers of up to 1 MiB need no home (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class LargeAnswerTests(DirectCluster cluster)
@@ -43,6 +43,22 @@ public sealed class LargeAnswerTests(DirectCluster cluster)
             Assert.Equal($"{++runs}{new string('x', 500_000)}", await RunAsync(client, sql));
             return await cluster.AtHomeAsync(WasDirect(client)) is true;
         });
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_request_that_arrives_in_pieces_is_direct(string instance)
+    {
+        string t = await cluster.TableAsync(", doc text"), doc = string.Join(' ', Enumerable.Range(0, 11_000));
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await using var write = new NpgsqlCommand($"UPDATE {t} SET doc = $1 WHERE id = {cluster.Keys[0]}", client);
+        write.Parameters.AddWithValue(doc);
+
+        await cluster.Processes.UntilAsync("the write is direct", async () =>
+            await write.ExecuteNonQueryAsync() == 1 && await cluster.AtHomeAsync(WasDirect(client)) is true);
+
+        Assert.Equal(doc, await cluster.AtHomeAsync($"SELECT max(doc) FROM {t}"));
     }
 
     private static async Task<List<string>> TextsAsync(NpgsqlConnection client, string sql)

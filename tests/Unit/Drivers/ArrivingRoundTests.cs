@@ -1,0 +1,33 @@
+using System.Buffers;
+using Picodata.PgWire;
+using Xunit;
+
+namespace Picodata.Unit.Drivers;
+
+/// <summary>A client's instance waits for the rest of a round only while the client cannot be waiting for it.</summary>
+public sealed class ArrivingRoundTests
+{
+    /// <param name="messages">The type and the body's length of each.</param>
+    /// <param name="missing">The bytes at the end that have not arrived.</param>
+    [Theory]
+    [InlineData("P10 B20000", 1, true)]
+    [InlineData("P10 B20000", 20_003, true)]
+    [InlineData("P10 B20000 E5 S0", 2, true)]
+    [InlineData("Q65531", 60_000, true)]
+    [InlineData("Q65532", 60_000, false)]
+    [InlineData("P10 B20000 E5", 0, false)]
+    [InlineData("P10 H0 B100", 1, false)]
+    [InlineData("P10 S0 B100", 1, false)]
+    [InlineData("Q10 Q100", 1, false)]
+    [InlineData("d100", 1, false)]
+    [InlineData("B40000 B40000", 30_000, false)]
+    public void It_waits_inside_a_message_of_a_round_that_fits(string messages, int missing, bool waits)
+    {
+        byte[] bytes = [.. messages.Split(' ').SelectMany(message => Message(message[0], int.Parse(message[1..])))];
+
+        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(bytes[..^missing])));
+    }
+
+    private static byte[] Message(char type, int length) =>
+        [(byte)type, .. BitConverter.GetBytes(length + 4).Reverse(), .. new byte[length]];
+}
