@@ -18,7 +18,7 @@ internal sealed partial class DirectRelay
         // this ends a send that waits
         await Upstream.DisposeAsync().ConfigureAwait(false);
 
-        // A round that is running must not keep an ended session's client waiting.
+        // The client of a session that was terminated must not commit any more.
         client.Stop(forGood: false);
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (await LeaveSessionAsync(resumed.Task, cancel).ConfigureAwait(false) is not { } resumption
@@ -28,7 +28,7 @@ internal sealed partial class DirectRelay
             return false;
         }
 
-        await stepping.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        await InterruptAsync(CancellationToken.None).ConfigureAwait(false);
         ForgetReplaced(next);
         (home, resuming) = (next, null);
         stepping.Release();
@@ -36,10 +36,19 @@ internal sealed partial class DirectRelay
         return true;
     }
 
+    /// <summary>Takes <see cref="stepping"/>. No cancel reaches a round while there is no session, so a long one is stopped.</summary>
+    private async Task InterruptAsync(CancellationToken cancel)
+    {
+        while (!await stepping.WaitAsync(direct.Places.BlockTime, cancel).ConfigureAwait(false))
+        {
+            client.Stop(forGood: false);
+        }
+    }
+
     /// <summary>Gives the message for the next session; null when this one was not at rest, or has said why it ends.</summary>
     private async Task<byte[]?> LeaveSessionAsync(Task resumed, CancellationToken cancel)
     {
-        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        await InterruptAsync(cancel).ConfigureAwait(false);
         try
         {
             if (home.Rest is not { MayResume: true } rest || !MayEndWithError)

@@ -55,8 +55,8 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         places.Find(replicaset) is { } owner ? RunAsync(owner, request) : default;
 
     /// <summary>Has a request that is running taken back. Never waits.</summary>
-    /// <param name="owner">As for <see cref="RunAsync"/>.</param>
-    internal void Stop(DirectOwner? owner, DirectRequest running) =>
+    /// <param name="owner">Null for this instance.</param>
+    public void Stop(DirectOwner? owner, DirectRequest running) =>
         _ = RunAsync(owner, new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket }).AsTask();
 
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)

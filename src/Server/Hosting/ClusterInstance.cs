@@ -396,7 +396,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(HomeLeases.Service, spread.ServeLeaseAsync);
         services.AddService(SequenceWire.Service, spread.ServeSequencesAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
-        services.AddService(StreamServices.Direct, new DirectService(Direct).ServeAsync);
+        services.AddService(StreamServices.Direct, new DirectService(Direct, here.Time).ServeAsync);
         services.Add(DirectWorkCalls.Procedure, (_, _) => ValueTask.FromResult(DirectWorkCalls.Answer(Direct)));
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();

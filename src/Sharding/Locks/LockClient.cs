@@ -15,10 +15,15 @@ internal sealed class LockClient(ICoordinator coordinator, Transaction home)
     private volatile OwnerWait? wait;
     private LockSites sites;
 
+    /// <summary>A brief wait of this statement has run out. So the locks of the transactions that ended before it have gone.</summary>
+    private bool hasOutwaited;
+
     public OwnerWait? Wait => wait;
 
     /// <summary>For the table of the running operation.</summary>
     public HomeLocks AtHome { get; private set; }
+
+    public void BeginStatement() => hasOutwaited = false;
 
     /// <summary>Begins an operation that may lock rows of a table at owners. Operations do not nest.</summary>
     public Operation Begin(uint spaceId)
@@ -76,7 +81,7 @@ internal sealed class LockClient(ICoordinator coordinator, Transaction home)
         }
 
         var begun = new OwnerWait(coordinator, home, conflict);
-        if (waits || !begun.MeetsOpenTransaction)
+        if (waits || !(begun.MeetsOpenTransaction || hasOutwaited))
         {
             // A batch may have queued at the home for a later row.
             home.StopWaiting();
@@ -91,6 +96,7 @@ internal sealed class LockClient(ICoordinator coordinator, Transaction home)
 
         if (!waits)
         {
+            hasOutwaited |= begun.Lasting.IsCompleted && !begun.MeetsOpenTransaction;
             begun.Stop();
 
             // The caller ignores the wait. A deadlock proves that the lock is taken, but no other error does.

@@ -55,6 +55,7 @@ internal sealed class ShardedTransaction : IShardedTransaction
     {
         CheckNotOver();
         places.BeginStatement(cancel);
+        places.Locks.BeginStatement();
         return views.OpenAsync([.. accesses.Where(access => access.NeedsView)], readsHome);
     }
 

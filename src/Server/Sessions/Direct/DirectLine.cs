@@ -7,11 +7,11 @@ namespace Picodata.Server;
 internal sealed class DirectLine
 {
     /// <summary>Looks after which an owner that owes an answer is lost: while it is silent, and while another one is primary.</summary>
-    private const int SilentLooks = 16, DeposedLooks = 2;
+    public const int SilentLooks = 16, DeposedLooks = 2;
 
     private const int IdleLooks = 40;
 
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock gate = new();
     private readonly Dictionary<long, Waiting> waiting = [];
@@ -110,7 +110,7 @@ internal sealed class DirectLine
         lock (gate)
         {
             (quietLooks, deposedLooks) = (quietLooks + 1, isDeposed ? deposedLooks + 1 : 0);
-            asks = waiting.Count > 0 && quietLooks > 1;
+            asks = waiting.Count > 0;
             reason = deposedLooks >= DeposedLooks ? "another instance is primary"
                 : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the replicaset that holds the bucket did not answer for {(Look * SilentLooks).TotalSeconds} s"
                 : quietLooks >= IdleLooks ? "the connection was idle"

@@ -4,7 +4,7 @@ using Picodata.PgWire;
 namespace Picodata.Server;
 
 /// <summary>An owner's end of the service <c>direct</c>. Brief statements run on the thread that reads the stream, and the answers to those that came together go together.</summary>
-internal sealed class DirectService(DirectStatements statements)
+internal sealed class DirectService(DirectStatements statements, TimeProvider time)
 {
     /// <summary>So many statements in a row are answered although more have come.</summary>
     private const int MostGathered = 32;
@@ -18,6 +18,7 @@ internal sealed class DirectService(DirectStatements statements)
 
         var frames = new DirectFrames(stream);
         using var lost = new CancellationTokenSource();
+        using var unanswered = new RunningRequests(statements, time);
         try
         {
             for (int count = 1; ; count++)
@@ -33,12 +34,12 @@ internal sealed class DirectService(DirectStatements statements)
                     return;
                 }
 
-                Take(frames, lost.Token);
+                Take(frames, unanswered, lost.Token);
             }
         }
         catch (Exception ended) when (DirectFrames.IsLoss(ended))
         {
-            // statements that run go on to their ends; the other instance has told its clients that it does not know them
+            // Running rounds are taken back, unless they are committing. The other instance tells its clients that it does not know.
         }
         finally
         {
@@ -49,28 +50,32 @@ internal sealed class DirectService(DirectStatements statements)
     private static void Write(DirectFrames frames, long number, DirectReply reply) =>
         frames.Write(DirectFrame.Reply, number, reply, DirectReplies.Write);
 
-    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<DirectReply> running)
+    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<DirectReply> running, RunningRequests unanswered)
     {
         Write(frames, number, await running.ConfigureAwait(false));
+        unanswered.Remove(number);
         frames.Send();
     }
 
-    private void Take(DirectFrames frames, CancellationToken lost)
+    private void Take(DirectFrames frames, RunningRequests unanswered, CancellationToken lost)
     {
+        unanswered.NoteFrame();
         if (frames.Kind != DirectFrame.Run)
         {
             frames.WritePing();
             return;
         }
 
-        ValueTask<DirectReply> running = statements.ServeAsync(DirectRequests.Read(frames.Body), lost);
+        DirectRequest request = DirectRequests.Read(frames.Body);
+        ValueTask<DirectReply> running = statements.ServeAsync(request, lost);
         if (running.IsCompletedSuccessfully)
         {
             Write(frames, frames.Number, running.Result);
         }
         else
         {
-            _ = AnswerLaterAsync(frames, frames.Number, running);
+            unanswered.Add(frames.Number, request);
+            _ = AnswerLaterAsync(frames, frames.Number, running, unanswered);
         }
     }
 }

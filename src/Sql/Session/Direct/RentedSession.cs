@@ -160,6 +160,7 @@ public sealed class RentedSession
     private BlockEnd Conclude()
     {
         refusal.Require(!refusal.IsRefused, HomeReason.Function);
+        refusal.Require(!round.TakeStop(), HomeReason.Unavailable);
         if (!core.Transaction.InBlock)
         {
             return round.End;

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The direct transactions whose running rounds have to be taken back. A round looks here only after it has run for a while, so an
-/// entry may never be used. Thread-safe.
+/// The direct transactions whose running rounds have to be taken back. A round may have ended before its entry comes, so some
+/// entries are never used. Thread-safe.
 /// </summary>
 public sealed class RoundStops(TimeProvider time)
 {

@@ -119,10 +119,10 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         };
 
     /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>
-    public HomeReason? ObstacleAfter(TimeSpan age) =>
-        terms.Lost.IsCancellationRequested || engine.Direct.Stops.Take(terms.LockTicket)
-            ? HomeReason.Unavailable
-            : terms.Ticket?.ObstacleAfter(age, storage);
+    public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable : terms.Ticket?.ObstacleAfter(age, storage);
+
+    /// <summary>True when the round's client does not wait for it any more. Any thread may ask.</summary>
+    public bool TakeStop() => terms.Lost.IsCancellationRequested || engine.Direct.Stops.Take(terms.LockTicket);
 
     /// <summary>
     /// Adds the round to its block, or else commits it. A round that was rolled back only checks what it has read.

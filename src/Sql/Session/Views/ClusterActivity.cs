@@ -77,7 +77,11 @@ internal sealed class ClusterActivity(
     {
         if (session.Activity.Storage is { } own)
         {
-            return engine.Options.Shards!.TicketsAwaitedBy(own);
+            // A conflict does not name all direct transactions, but their owners can.
+            IShards shards = engine.Options.Shards!;
+            return shards.TicketsAwaitedBy(own) is var named && !named.Contains(0)
+                ? named
+                : [.. named, .. Ask().Waits.Where(wait => shards.HoldersOf([wait.Waiter]).Contains(own)).Select(wait => wait.Holder)];
         }
 
         DirectWork work = Ask();

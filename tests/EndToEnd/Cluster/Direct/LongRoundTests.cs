@@ -93,6 +93,49 @@ public sealed class LongRoundTests(DirectCluster cluster)
         Assert.Equal(1, await cluster.AtHomeAsync(Add(t, Key)));
     }
 
+    [Fact]
+    public async Task It_ends_when_the_instance_of_its_client_stands_still()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.Processes.UntilAsync("the statement is direct when its instance stands still", async () =>
+        {
+            await using NpgsqlConnection client = await ConnectAsync(t, "i3");
+            Task<string> sleeping = Outcome.OfAsync(client, Slow(t, 1000));
+            await UntilLockedAsync(t);
+            await cluster.Processes["i3"].PauseAsync();
+            Exception? kept = await Record.ExceptionAsync(() => cluster.AtHomeAsync($"SET lock_timeout = '10s'; {Add(t, Key)}"));
+            await cluster.Processes["i3"].ResumeAsync();
+            await cluster.AtHomeAsync($"SELECT pg_terminate_backend({client.ProcessID})");
+            await Record.ExceptionAsync(() => sleeping);
+            return kept is null;
+        });
+
+        // The next test needs the rows of that instance again.
+        await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], "UPDATE sample SET id = id");
+        Assert.Equal(1L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task Rows_that_it_has_locked_at_another_owner_are_skipped_and_name_it()
+    {
+        (string t, long other) = (await cluster.TableAsync(), cluster.OtherKeys[0]);
+        await cluster.AtHomeAsync($"INSERT INTO {t} VALUES ({other})");
+        await using NpgsqlConnection holder = await ConnectAsync(t, "i3"), waiter = await cluster.Processes["i1"].OpenAsync();
+        string all = $"{other}, {string.Join(", ", cluster.Keys[..10])}";
+        Task<string> sleeping = StateOfAsync(holder, $"DO $$ BEGIN UPDATE {t} SET n = 1 WHERE id IN ({all}); PERFORM pg_sleep(99); END $$");
+        await UntilLockedAsync(t);
+
+        // Each of the ten rows once cost a second.
+        await RunAsync(waiter, "SET direct_statements = off; SET statement_timeout = '8s'");
+        await cluster.Processes.UntilAsync("all rows are skipped", async () =>
+            await RunAsync(waiter, $"SELECT n FROM {t} FOR UPDATE SKIP LOCKED") is null);
+        Task<object?> waiting = RunAsync(waiter, Add(t, Key));
+        await UntilBlockedAsync(waiter, holder);
+        await cluster.AtHomeAsync($"SELECT pg_cancel_backend({holder.ProcessID})");
+
+        Assert.Equal(("57014", 1), (await sleeping, await waiting));
+    }
+
     [Theory]
     [InlineData("i1", "BEGIN")]
     [InlineData("i3", "BEGIN ISOLATION LEVEL SERIALIZABLE")]

@@ -84,6 +84,21 @@ public sealed class RentedSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_round_that_is_stopped_just_before_its_end_commits_nothing()
+    {
+        RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
+
+        RoundOutcome outcome = await session.RunAsync(new RoundTerms(new OpenTicket(), [], MayCommit: true) { LockTicket = -1 }, async () =>
+        {
+            await session.Sql.SimpleQueryAsync(Add, new TextOutput(session.Sql), default);
+            places.Engines["owner1"].Direct.Stops.Add(-1);
+        });
+        session.GiveBack();
+
+        Assert.Equal(HomeReason.Unavailable, outcome.Refusal);
+    }
+
+    [Fact]
     public async Task An_engine_that_closes_stops_its_rounds()
     {
         int timers = time.Timers;
