@@ -21,6 +21,11 @@ internal static class AnswerFrames
         return answer.Span[..length];
     }
 
+    /// <summary>The code of the ErrorResponse in an answer; null when it has none.</summary>
+    public static string? SqlStateOf(ReadOnlyMemory<byte> answer) => OfType(answer, 'E')
+        .SelectMany(error => System.Text.Encoding.UTF8.GetString(error.Span).Split('\0'))
+        .FirstOrDefault(field => field.StartsWith('C'))?[1..];
+
     /// <summary>The bodies of the messages of one type.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> OfType(ReadOnlyMemory<byte> answer, char wanted)
     {

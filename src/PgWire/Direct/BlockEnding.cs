@@ -9,7 +9,26 @@ namespace Picodata.PgWire;
 internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, BlockState block, ClientActivity activity)
 {
     /// <summary>Returns nothing for a success, else an ErrorResponse. After null the parts are as they were.</summary>
-    public async ValueTask<byte[]?> CommitAsync()
+    public ValueTask<byte[]?> CommitAsync()
+    {
+        if (block.Notifications.Count == 0)
+        {
+            return CommitPartsAsync();
+        }
+
+        // The home commits a block that has only notified as cheaply as it would deliver for it.
+        var batch = new DirectBatch(block.Id, DirectSessions.DatabaseOf(profile), block.Notifications);
+        return block.Parts.Any(part => part.HasWritten) ? direct.Places.Courier!.CommitAsync(batch, CommitPartsAsync, OutcomeOf) : default;
+    }
+
+    private static CommitOutcome OutcomeOf(byte[]? error) => error switch
+    {
+        null => CommitOutcome.Failed,
+        [] => CommitOutcome.Durable,
+        _ => NotifyingCommit.OutcomeOf(AnswerFrames.SqlStateOf(error)),
+    };
+
+    private async ValueTask<byte[]?> CommitPartsAsync()
     {
         BlockPart[] written = [.. block.Parts.Where(part => part.HasWritten)];
         if (written.Length == 0)

@@ -191,6 +191,9 @@ internal sealed class DirectClient : IDisposable
         var request = new DirectRequest(session.Profile, round.Messages, Block?.State)
         {
             LockTicket = ticket,
+
+            // A session that listens gets its own notifications before ReadyForQuery.
+            SenderId = session.HasBlocks ? session.ProcessId : null,
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             OnlyDescribes = round.OnlyDescribes,

@@ -12,6 +12,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="RoundTerms.LockTicket"/>
     public long LockTicket { get; init; }
 
+    /// <inheritdoc cref="RoundTerms.SenderId"/>
+    public int? SenderId { get; init; }
+
     /// <inheritdoc cref="DirectRound.Prepared"/>
     public IReadOnlyList<(string Name, DirectText Text)> Prepared { get; init; } = [];
 

@@ -138,7 +138,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         {
             IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
             return usesRows && rows is null ? default
-                : isRound ? await new RentedRound(session, request).RunAsync(rows, lost).ConfigureAwait(false)
+                : isRound ? await new RentedRound(session, request, places.Courier).RunAsync(rows, lost).ConfigureAwait(false)
                 : await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
         }
         finally

@@ -22,6 +22,9 @@ public interface IDirectPlaces
     /// <summary>Null unless this instance is the primary of another replicaset than the home.</summary>
     IDirectRows? OwnRows { get; }
 
+    /// <summary>Null where all notifications are left to the home.</summary>
+    INotificationCourier? Courier => null;
+
     /// <summary>Null unless this instance is a replica.</summary>
     IDirectRows? ReplicaRows { get; }
 

@@ -7,10 +7,10 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings and savepoints, 1 for a failed block, its isolation level and its snapshot (empty names for none), prepared statements in the
-/// form of <see cref="SessionNotes"/>, their descriptions, the last text, and the settings (empty for none) and discards of a
-/// <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has none of these. The other fields of <see cref="BlockState"/> follow
-/// when a block is handed over.
+/// settings, savepoints and notifications, 1 for a failed block, its isolation level and its snapshot (empty names for none), prepared
+/// statements in the form of <see cref="SessionNotes"/>, their descriptions, the last text, and the settings (empty for none) and
+/// discards of a <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has none of these. The other fields of
+/// <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
@@ -48,6 +48,13 @@ internal static class RelayNotes
             writer.CString(savepoint.Name);
             writer.Int32(savepoint.Settings);
             WriteList(writer, savepoint.Parts, part => Write(writer, part));
+            writer.Int32(savepoint.Notifications);
+        });
+        WriteList(writer, block?.Notifications ?? [], sent =>
+        {
+            writer.Int32(sent.ProcessId);
+            writer.CString(sent.Channel);
+            writer.CString(sent.Payload);
         });
         writer.Byte((byte)(block is { IsFailed: true } ? 1 : 0));
         writer.CString(block?.Isolation ?? "");
@@ -85,7 +92,8 @@ internal static class RelayNotes
         DrawnValue[] pending = ReadList(ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64()));
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
-            ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart)));
+            ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart), from.Int32()));
+        Notification[] notifications = ReadList(ref message, (ref from) => new Notification(from.Int32(), from.CString(), from.CString()));
         (bool isFailed, string isolation) = (message.Byte() != 0, message.CString());
         var snapshot = new BlockSnapshot(message.CString(), message.Int64());
         List<(string, UntoldStatement)> statements = ReadStatements(ref message);
@@ -95,6 +103,7 @@ internal static class RelayNotes
         {
             Settings = settings,
             Savepoints = savepoints,
+            Notifications = notifications,
             IsFailed = isFailed,
             Isolation = isolation.Length > 0 ? isolation : null,
             Snapshot = snapshot.Keeper.Length > 0 ? snapshot : null,

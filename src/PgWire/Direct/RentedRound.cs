@@ -4,7 +4,7 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>Gives the client's messages of one request to the session that was rented for it.</summary>
-internal sealed class RentedRound(RentedSession session, DirectRequest request)
+internal sealed class RentedRound(RentedSession session, DirectRequest request, INotificationCourier? courier = null)
 {
     /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
     private const int BriefStatements = 8;
@@ -34,6 +34,8 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request)
         var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
         {
             LockTicket = request.LockTicket,
+            SenderId = request.SenderId,
+            Courier = courier,
             MayTravel = request.MayTravel,
             Settings = request.Settings,
             Taken = request.Taken,

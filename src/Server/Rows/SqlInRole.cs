@@ -51,6 +51,9 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     /// <summary>Sessions for direct statements; null while there is no engine.</summary>
     public DirectSessions? Direct => engine?.Sql.Direct;
 
+    /// <summary>Null unless <see cref="Writes"/>.</summary>
+    public DirectNotifications? Notifications => engine is { Beside: Coordination } home ? home.Sql.DirectNotifications : null;
+
     /// <summary>What is there as long as the engine is; null when there is none.</summary>
     public IAsyncDisposable? Beside => engine?.Beside;
 

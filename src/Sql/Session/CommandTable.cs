@@ -100,7 +100,7 @@ internal static class CommandTable
         Tag<TransactionStatement>((on, statement) => on.TwoPhase.RunAsync(statement), TwoPhaseCommands.Runs),
         Now<ListenStatement>((on, listen) => on.Channels.Run(listen)),
         Now<UnlistenStatement>((on, unlisten) => unlisten.Channel is null ? on.Discard.UnlistenAll() : on.Channels.Run(unlisten)),
-        Now<NotifyStatement>((on, notify) => on.Channels.Run(notify)),
+        Now<NotifyStatement>((on, notify) => on.Notifier.Run(notify)),
         Now<UnsupportedStatement>((_, other) => throw Refusals.Unsupported(other.What, null)),
     ]);
 

@@ -35,6 +35,9 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required ChannelCommands Channels { get => AtHome(field); init; }
 
+    /// <summary>The same, for NOTIFY alone.</summary>
+    public required ChannelCommands Notifier { get; init; }
+
     public required PreparedStatements Prepared { get => AtHome(field); init; }
 
     public required SettingCommands Settings { get; init; }

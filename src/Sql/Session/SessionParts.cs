@@ -121,6 +121,7 @@ internal sealed class SessionParts
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
             Rights, Portals, core.Statements, SettingCommands, Commands, activity);
         core.Settings.Types.Names = system;
+        core.Evaluation.SetFeature<INotifier>(NewChannelCommands());
         if (core.Direct is null)
         {
             core.Evaluation.SetFeature<ISystemAccess>(system);
@@ -131,11 +132,13 @@ internal sealed class SessionParts
         }
     }
 
+    private ChannelCommands NewChannelCommands() => new(core.Engine, core.Login, core.Transaction, core.Frame, core.Round);
+
     private SessionCommands NewCommands()
     {
         var users = new UserCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Notices, Rights, Ddl);
         var explainer = new ExplainCommand(core.Engine, core.Transaction, core.Notices, Rights, Limits, Plans, Runner, Prepared);
-        var channels = new ChannelCommands(core.Engine, core.Login, core.Transaction, core.Frame);
+        ChannelCommands channels = NewChannelCommands();
         var tables = new TableCommands(core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl);
         var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
         var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
@@ -157,6 +160,7 @@ internal sealed class SessionParts
             Discard = new DiscardCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals,
                 core.Statements, Ddl, channels, core.Carried),
             Channels = channels,
+            Notifier = channels,
             Prepared = Prepared,
             Settings = SettingCommands,
             Constraints = Constraints,

@@ -511,9 +511,11 @@ internal sealed class SessionTransaction(
     private void CommitRound()
     {
         // The end of a message commits also when a ROLLBACK has left nothing.
-        if (InBlock || Storage is not null)
+        bool isOpen = InBlock || Storage is not null;
+        evaluation.RequireHome(when: !isOpen && Channels.Mark > 0);
+        if (isOpen)
         {
-            round!.Commit();
+            round!.Commit(Channels.Sent);
         }
 
         HandOver();

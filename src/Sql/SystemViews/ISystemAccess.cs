@@ -207,9 +207,6 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>pg_notification_queue_usage.</summary>
     double NotificationQueueUsage => throw NoNotifications();
 
-    /// <summary>pg_notify.</summary>
-    void Notify(string channel, string payload) => throw NoNotifications();
-
     /// <summary>pg_cancel_backend: false when there is no such session.</summary>
     bool CancelSession(int processId);
 

@@ -4,6 +4,13 @@ using static Picodata.Sql.SystemViews.FunctionRegistration;
 
 namespace Picodata.Sql.SystemViews;
 
+/// <summary>Sends notifications with the open transaction of a session.</summary>
+internal interface INotifier
+{
+    /// <summary>Runs pg_notify.</summary>
+    void Notify(string channel, string payload);
+}
+
 /// <summary>The functions of LISTEN and NOTIFY.</summary>
 internal static class NotificationFunctions
 {
@@ -11,7 +18,8 @@ internal static class NotificationFunctions
     {
         Add("pg_notify", SqlType.Void, [SqlType.Text, SqlType.Text], (arguments, context) =>
         {
-            context.System().Notify(arguments[0].IsNull ? "" : arguments[0].AsText, arguments[1].IsNull ? "" : arguments[1].AsText);
+            context.Feature<INotifier>()
+                .Notify(arguments[0].IsNull ? "" : arguments[0].AsText, arguments[1].IsNull ? "" : arguments[1].AsText);
             return Datum.Text("");
         }, Volatility.Volatile, strict: false);
         AddSet("pg_listening_channels", [], [("pg_listening_channels", SqlType.Text)], (_, context) =>

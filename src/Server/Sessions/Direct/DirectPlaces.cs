@@ -34,6 +34,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public IDirectRows? OwnRows => (sql.Beside as BranchService)?.Direct;
 
+    public INotificationCourier Courier { get; } = new NotificationCalls(here, member, sql);
+
     public IDirectRows? ReplicaRows => sql.Beside as ReplicaRows;
 
     /// <summary>Null before the instance has a catalog.</summary>

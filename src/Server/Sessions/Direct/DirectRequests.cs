@@ -16,6 +16,7 @@ internal static class DirectRequests
         return new DirectRequest(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
         {
             LockTicket = reader.ReadInt64(),
+            SenderId = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
             Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
                 (from.ReadString(), new DirectText(from.ReadString(), ReadIds(ref from), (ulong)from.ReadInt64()))),
             Spaces = ReadIds(ref reader),
@@ -42,6 +43,7 @@ internal static class DirectRequests
         writer.WriteBinary(request.Messages.Span);
         writer.WriteBlock(request.Block);
         writer.WriteInt64(request.LockTicket);
+        writer.WriteInt64OrNil(request.SenderId);
         writer.WriteList(request.Prepared, static (to, statement) =>
         {
             to.WriteString(statement.Name);
@@ -50,15 +52,7 @@ internal static class DirectRequests
             to.WriteInt64((long)statement.Text.Shape);
         });
         WriteIds(writer, request.Spaces);
-        if (request.Bucket is { } bucket)
-        {
-            writer.WriteInt64(bucket);
-        }
-        else
-        {
-            writer.WriteNil();
-        }
-
+        writer.WriteInt64OrNil(request.Bucket);
         writer.WriteDrawn(request.Drawn is { } drawn ? [drawn] : []);
         writer.WriteList<string>(request.Describes is { } described ? [described] : [], static (to, name) => to.WriteString(name));
         writer.WriteBoolean(request.OnlyDescribes);

@@ -40,14 +40,26 @@ internal static class DirectValues
         to.WriteInt64(drawn.RangeVersion);
     });
 
+    public static Notification[] ReadNotifications(ref MsgPackReader reader) =>
+        ReadList(ref reader, static (ref from) => new Notification((int)from.ReadInt64(), from.ReadString(), from.ReadString()));
+
+    public static void WriteNotifications(this MsgPackWriter writer, IReadOnlyList<Notification> all) =>
+        writer.WriteList(all, static (to, sent) =>
+        {
+            to.WriteInt64(sent.ProcessId);
+            to.WriteString(sent.Channel);
+            to.WriteString(sent.Payload);
+        });
+
     public static BlockState? ReadBlock(ref MsgPackReader reader) => reader.TryReadNil()
         ? null
         : new BlockState(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.ReadBoolean())
         {
             Settings = ReadList(ref reader, static (ref from) => new LocalSetting(from.ReadString(), from.ReadString())),
             Parts = ReadParts(ref reader),
-            Savepoints = ReadList(
-                ref reader, static (ref from) => new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from))),
+            Savepoints = ReadList(ref reader, static (ref from) =>
+                new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from), (int)from.ReadInt64())),
+            Notifications = ReadNotifications(ref reader),
             IsFailed = reader.ReadBoolean(),
             Isolation = reader.ReadString() is [_, ..] isolation ? isolation : null,
             Snapshot = reader.TryReadNil() ? null : new BlockSnapshot(reader.ReadString(), reader.ReadInt64()),
@@ -76,7 +88,9 @@ internal static class DirectValues
             to.WriteString(savepoint.Name);
             to.WriteInt64(savepoint.Settings);
             to.WriteParts(savepoint.Parts);
+            to.WriteInt64(savepoint.Notifications);
         });
+        writer.WriteNotifications(block.Notifications);
         writer.WriteBoolean(block.IsFailed);
         writer.WriteString(block.Isolation ?? "");
         if (block.Snapshot is not { } snapshot)

@@ -24,6 +24,9 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
+    /// <summary>Those that its commit is going to send, oldest first.</summary>
+    public IReadOnlyList<Notification> Notifications { get; init; } = [];
+
     /// <summary>True after an error, until it is rolled back to a savepoint.</summary>
     public bool IsFailed { get; init; }
 
@@ -78,4 +81,5 @@ public sealed record BlockSnapshot(string Keeper, long Cut);
 /// <summary>A savepoint of a direct block. No owner keeps it before the hand-over.</summary>
 /// <param name="Settings">The number of the block's settings before it.</param>
 /// <param name="Parts">As they were then.</param>
-public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<BlockPart> Parts);
+/// <param name="Notifications">The number of the block's notifications before it.</param>
+public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<BlockPart> Parts, int Notifications = 0);

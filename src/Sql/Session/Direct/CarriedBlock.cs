@@ -1,8 +1,8 @@
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives a session the settings and savepoints of a direct block, and describes them after a round (docs/internals/direct.md).
-/// A rented session serves other clients in between, so it keeps nothing of a block.
+/// Gives a session the settings, notifications and savepoints of a direct block, and describes them after a round
+/// (docs/internals/direct.md). A rented session serves other clients in between, so it keeps nothing of a block.
 /// </summary>
 internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction transaction)
 {
@@ -13,20 +13,24 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     private (int Settings, long Stamp) start;
 
     /// <summary>
-    /// Repeats the settings and savepoints in their order, so that each rollback undoes the right ones. Throws 53200 when the memory for
-    /// them is lacking.
+    /// Repeats them in their order, so that each rollback undoes the right ones. Throws 53200 when the memory for them is lacking.
     /// </summary>
     /// <param name="block">The session has opened it. Null when the client has none.</param>
     /// <param name="beginStage">Called before each savepoint, and once for what follows the last one.</param>
     public void Replay(BlockState? block, Action? beginStage = null)
     {
-        for (int stage = 0, repeated = 0; stage <= block?.Savepoints.Count; stage++)
+        for (int stage = 0, repeated = 0, sent = 0; stage <= block?.Savepoints.Count; stage++)
         {
             BlockSavepoint? savepoint = stage < block.Savepoints.Count ? block.Savepoints[stage] : null;
             beginStage?.Invoke();
             for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
             {
                 settings.Repeat(block.Settings[repeated]);
+            }
+
+            for (; sent < (savepoint?.Notifications ?? block.Notifications.Count); sent++)
+            {
+                transaction.Channels.Notify(block.Notifications[sent]);
             }
 
             if (savepoint is not null)
@@ -53,7 +57,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
         }
 
         if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Count
-            && transaction.IsFailed == block.IsFailed)
+            && transaction.IsFailed == block.IsFailed && transaction.Channels.Mark + block.Notifications.Count == 0)
         {
             return block;
         }
@@ -70,13 +74,19 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
             }
 
             settings.AddChanges(mark, savepoint.Settings, changed);
-            carried.Add(new BlockSavepoint(savepoint.Name, changed.Count, savepoint.Parts));
+            carried.Add(new BlockSavepoint(savepoint.Name, changed.Count, savepoint.Parts, savepoint.Channels));
             mark = savepoint.Settings;
         }
 
         settings.AddChanges(mark, settings.Mark, changed);
         return changed.Count <= MostSettings && changed.TrueForAll(MayTravel) && carried.Count <= MostSavepoints
-            ? block with { Settings = changed, Savepoints = carried, IsFailed = transaction.IsFailed }
+            ? block with
+            {
+                Settings = changed,
+                Savepoints = carried,
+                Notifications = transaction.Channels.Sent,
+                IsFailed = transaction.IsFailed,
+            }
             : null;
     }
 

@@ -64,6 +64,14 @@ public sealed class DirectSessions
     public static bool MayPreferReplica(ReadOnlySpan<byte> profile, DirectText text) =>
         text.MayPreferReplica || profile.IndexOf("read_preference"u8) >= 0;
 
+    /// <summary>The oid of a profile's database.</summary>
+    public static uint DatabaseOf(ReadOnlySpan<byte> profile)
+    {
+        var reader = new MsgPackReader(profile);
+        reader.Skip();
+        return reader.ReadUInt32();
+    }
+
     internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
     {
         var profile = new MsgPackWriter();

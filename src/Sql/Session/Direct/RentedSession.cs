@@ -64,7 +64,8 @@ public sealed class RentedSession
 
             await messages().ConfigureAwait(false);
             (BlockEnd end, SessionChange? change) = (Conclude(), ChangeOfSession());
-            outcome = !round.HasRows || await TryKeepAsync(terms.Ticket!).ConfigureAwait(false)
+            outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync(terms.Ticket!) : TryKeepAndNotifyAsync(terms))
+                .ConfigureAwait(false)
                 ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }
                 : new RoundOutcome(terms.Ticket!.Refusal ?? (watch.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
         }
@@ -186,6 +187,14 @@ public sealed class RentedSession
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
             Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
+    }
+
+    private ValueTask<bool> TryKeepAndNotifyAsync(RoundTerms terms)
+    {
+        IDirectTicket ticket = terms.Ticket!;
+        return terms.Courier!.CommitAsync(
+            new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications), () => TryKeepAsync(ticket),
+            isKept => isKept ? CommitOutcome.Durable : CommitOutcome.Failed);
     }
 
     /// <summary>Keeps or commits the round, and waits until all that it shows is durable. Returns false when it must be repeated.</summary>

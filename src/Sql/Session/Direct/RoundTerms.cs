@@ -13,6 +13,11 @@ public readonly record struct RoundTerms(
     /// <summary>The <see cref="Storage.Transaction.Ticket"/> of its transaction at all owners.</summary>
     public long LockTicket { get; init; }
 
+    /// <summary>The process id of the client's session. Null when that has to send the round's notifications itself.</summary>
+    public int? SenderId { get; init; }
+
+    public INotificationCourier? Courier { get; init; }
+
     /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
     public bool MayTravel { get; init; }
 

@@ -10,6 +10,9 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evaluation, RoundRefusal refusal)
 {
+    /// <summary>Each request and each reply of a block carries its notifications.</summary>
+    private const long MostNotifiedBytes = 64 * 1024;
+
     private RoundTerms terms;
     private IDirectBlock? part;
     private Transaction? storage;
@@ -37,6 +40,14 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
     /// <summary>True in a REPEATABLE READ block whose part is open, until the block has a snapshot.</summary>
     public bool LacksSnapshot => part is { Transaction.KeepsView: true } && (Block!.Snapshot ?? taken) is null;
+
+    /// <summary>Those that the round commits outside of a block.</summary>
+    public Notification[] Notifications { get; private set; } = [];
+
+    /// <summary>The process id for notifications. It leaves the round to the home when that has to send them.</summary>
+    public int Sender => terms is { Courier: not null, SenderId: { } id } ? id : throw refusal.Refuse(HomeReason.Session);
+
+    private bool HasWrites => storage?.HasWrites == true || elsewhere?.HasWrites == true;
 
     private IDirectTicket Ticket => terms.Ticket!;
 
@@ -80,11 +91,25 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     }
 
     /// <summary>Runs COMMIT, which takes effect after the round. The home could not repeat it after parts were rolled back.</summary>
-    public void Commit()
+    public void Commit(Notification[] sent)
     {
         refusal.Require(!undoesEarlierRounds, HomeReason.Command);
+        if (Block is not null)
+        {
+            Block = sent.Length + Block.Notifications.Count == 0 ? Block : Block with { Notifications = sent };
+        }
+        else
+        {
+            // A round without writes is repeated after a lost answer.
+            refusal.Require(sent is [] || (terms.MayCommit && HasWrites), HomeReason.Function);
+            Notifications = sent;
+        }
+
         commits = true;
     }
+
+    /// <summary>Leaves the round to the home when its transaction has sent too much.</summary>
+    public void Admit(Notification[] sent) => refusal.Require(sent.Sum(one => one.Bytes) <= MostNotifiedBytes, HomeReason.Function);
 
     /// <summary>Gives up the round's own rows, and what earlier rounds have done since a savepoint.</summary>
     /// <param name="savepoint">The block's parts at that time. Null gives up the whole transaction, with its snapshot.</param>
@@ -150,7 +175,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
             return read;
         }
 
-        bool writes = storage.HasWrites || elsewhere?.HasWrites == true;
+        bool writes = HasWrites;
         if (!commits || (writes && !terms.MayCommit) || await Ticket.CommitAsync(storage).ConfigureAwait(false) is not { } lsn)
         {
             return null;
@@ -182,7 +207,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Forgets the round and the block.</summary>
     public void Clear()
     {
-        (terms, part, storage, elsewhere, Block, taken) = (default, null, null, null, null, null);
+        (terms, part, storage, elsewhere, Block, taken, Notifications) = (default, null, null, null, null, null, []);
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 

@@ -2,11 +2,14 @@ using System.Text;
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.SystemViews;
 
 namespace Picodata.Sql;
 
 /// <summary>Runs LISTEN, UNLISTEN and NOTIFY.</summary>
-internal sealed class ChannelCommands(SqlEngine engine, SessionLogin login, SessionTransaction transaction, StatementFrame frame)
+/// <param name="round">Null unless the session is a rented one.</param>
+internal sealed class ChannelCommands(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, StatementFrame frame, RoundTransaction? round) : INotifier
 {
     /// <summary>PostgreSQL's limits, in bytes of UTF-8.</summary>
     private const int LongestChannel = 63, LongestPayload = 7999;
@@ -46,8 +49,13 @@ internal sealed class ChannelCommands(SqlEngine engine, SessionLogin login, Sess
             throw new DbException(SqlStates.InvalidParameterValue, fault);
         }
 
-        engine.RequirePrimary("NOTIFY");
-        transaction.Channels.Notify(new Notification(login.ProcessId, channel, payload));
+        if (round is null)
+        {
+            engine.RequirePrimary("NOTIFY");
+        }
+
+        transaction.Channels.Notify(new Notification(round?.Sender ?? login.ProcessId, channel, payload));
+        round?.Admit(transaction.Channels.Sent);
     }
 
     /// <summary>PostgreSQL truncates a long identifier, and clients know the channel by the truncated name.</summary>

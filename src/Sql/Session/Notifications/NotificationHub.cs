@@ -11,7 +11,7 @@ public sealed record Notification(int ProcessId, string Channel, string Payload)
 }
 
 /// <summary>
-/// Brings notifications from committed transactions to those who listen. All sessions that may write run at one instance, so one hub
+/// Brings notifications from committed transactions to those who listen. All sessions run at one instance, so one hub
 /// serves the cluster. Nothing of it is on disk: a primary's listeners end with it. Thread-safe.
 ///
 /// 1. A transaction takes its place in the line as it commits, and its notifications leave the line in that order.
@@ -25,9 +25,6 @@ internal sealed class NotificationHub
     private readonly Lock committing = new(), gate = new();
     private readonly Queue<Batch> line = [];
     private readonly Dictionary<(uint Database, string Channel), HashSet<Listener>> listeners = [];
-
-    /// <summary>How a commit has ended.</summary>
-    public enum Outcome { Open, Durable, Failed, Unknown }
 
     /// <summary>The share of its limit that the listener who is furthest behind has waiting, from 0 to 1.</summary>
     public double Usage
@@ -47,25 +44,30 @@ internal sealed class NotificationHub
     {
         lock (committing)
         {
-            lock (gate)
-            {
-                line.Enqueue(batch);
-            }
-
+            Enqueue(batch);
             return commit();
         }
     }
 
+    /// <summary>The same for a transaction that another instance is about to commit.</summary>
+    public void Enqueue(Batch batch)
+    {
+        lock (gate)
+        {
+            line.Enqueue(batch);
+        }
+    }
+
     /// <summary>Tells how the commit of a batch has ended, and delivers all that no open commit is ahead of.</summary>
-    public void Settle(Batch batch, Outcome outcome)
+    public void Settle(Batch batch, CommitOutcome outcome)
     {
         lock (gate)
         {
             batch.Outcome = outcome;
-            while (line.TryPeek(out Batch? first) && first.Outcome != Outcome.Open)
+            while (line.TryPeek(out Batch? first) && first.Outcome != CommitOutcome.Open)
             {
                 line.Dequeue();
-                if (first.Outcome != Outcome.Failed)
+                if (first.Outcome != CommitOutcome.Failed)
                 {
                     Deliver(first);
                 }
@@ -111,7 +113,7 @@ internal sealed class NotificationHub
 
         foreach ((Listener listener, HashSet<string> channels) in wanted)
         {
-            if (batch.Outcome == Outcome.Durable)
+            if (batch.Outcome == CommitOutcome.Durable)
             {
                 listener.Put(batch.Notifications.Where(notification => channels.Contains(notification.Channel)));
             }
@@ -131,6 +133,6 @@ internal sealed class NotificationHub
 
         public Notification[] Notifications => notifications;
 
-        public Outcome Outcome { get; set; }
+        public CommitOutcome Outcome { get; set; }
     }
 }

@@ -20,6 +20,9 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     /// <summary>How much the transaction has said, for <see cref="RollbackTo"/>.</summary>
     public int Mark => steps.Count;
 
+    /// <summary>The notifications of the transaction, oldest first.</summary>
+    public Notification[] Sent => steps.Count == 0 ? [] : [.. steps.Select(step => step.Sent).OfType<Notification>()];
+
     /// <summary>In the order in which they were first listened on.</summary>
     public IEnumerable<string> Names => databaseOf.Keys;
 
@@ -76,8 +79,8 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     public async ValueTask CommitAsync(uint database, Func<ValueTask> commit, Func<ValueTask> waitDurable)
     {
         Step[] said = [.. steps];
-        var batch = new NotificationHub.Batch(database, [.. said.Select(step => step.Sent).OfType<Notification>()]);
-        var outcome = NotificationHub.Outcome.Unknown;
+        var batch = new NotificationHub.Batch(database, Sent);
+        var outcome = CommitOutcome.Unknown;
 
         // they stay counted until they are delivered
         steps.Clear();
@@ -86,7 +89,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
         {
             await hub.Commit(batch, commit).ConfigureAwait(false);
             await waitDurable().ConfigureAwait(false);
-            outcome = NotificationHub.Outcome.Durable;
+            outcome = CommitOutcome.Durable;
             foreach (Step step in said.Where(step => step.Sent is null))
             {
                 Apply(step, database);
@@ -94,7 +97,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
         }
         catch (DbException failure) when (failure.SqlState != SqlStates.StatementCompletionUnknown)
         {
-            outcome = NotificationHub.Outcome.Failed;
+            outcome = CommitOutcome.Failed;
             throw;
         }
         finally

@@ -202,7 +202,7 @@ internal sealed class TransactionControl(
     }
 
     /// <summary>Commits the transaction together with its LISTEN and NOTIFY commands.</summary>
-    private ValueTask CommitWithChannelsAsync() => transaction.Channels.Mark == 0
+    private ValueTask CommitWithChannelsAsync() => transaction.Channels.Mark == 0 || transaction.IsDirect
         ? transaction.CommitAsync()
         : transaction.Channels.CommitAsync(login.DatabaseOid, transaction.CommitAsync, transaction.WaitDurableAsync);
 

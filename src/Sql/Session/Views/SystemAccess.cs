@@ -221,8 +221,6 @@ internal sealed class SystemAccess(
 
     double ISystemAccess.NotificationQueueUsage => engine.Notifications.Usage;
 
-    void ISystemAccess.Notify(string channel, string payload) => commands.Value.Channels.Notify(channel, payload);
-
     uint? IObjectNames.FindRelation(string name) => new CatalogNames(transaction.Catalog.Catalog).FindRelation(name);
 
     string? IObjectNames.RelationName(uint oid) => new CatalogNames(transaction.Catalog.Catalog).RelationName(oid);
