@@ -21,10 +21,10 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     public Dictionary<uint, TableReach> Reach { get; init; } = [];
 
     /// <summary>The newest maps of the tables whose Write lock it holds.</summary>
-    public Dictionary<uint, ShardMap> NewestMaps { get; } = [];
+    public Dictionary<uint, ShardMap> NewestMaps => field ??= [];
 
     /// <summary>The positions of the distribution key in the keys of indexes; null for an index that lacks a part of it.</summary>
-    public Dictionary<(uint SpaceId, uint IndexId), int[]?> KeyPositions { get; } = [];
+    public Dictionary<(uint SpaceId, uint IndexId), int[]?> KeyPositions => field ??= [];
 
     /// <summary>What owners compute for it. They stop when it ends.</summary>
     public List<PlaceCursor> Fragments { get; } = [];

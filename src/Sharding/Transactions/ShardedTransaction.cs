@@ -126,11 +126,10 @@ internal sealed class ShardedTransaction : IShardedTransaction
 
     public void Settle() => writes.Settle();
 
-    public Task? BringHome(SpreadTable table)
+    public void BringHome(SpreadTable table)
     {
         Moves.BringHome(table);
         Forget(table);
-        return null;
     }
 
     public void Forget(SpreadTable table)

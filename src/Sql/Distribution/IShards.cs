@@ -203,10 +203,10 @@ public interface IShardedTransaction : IDisposable
     void TryDefinition(SpreadTable table);
 
     /// <summary>
-    /// Brings all rows of the table home within this transaction, and takes its map away: for DDL that changes rows. The caller holds the table's Exclusive lock and has begun a statement. Gives what to wait
-    /// for before the statement is run again, or null when done.
+    /// Moves all rows of the table to the home within this transaction, and deletes its map. The caller holds the table's Exclusive
+    /// lock and has begun a statement.
     /// </summary>
-    Task? BringHome(SpreadTable table);
+    void BringHome(SpreadTable table);
 
     /// <summary>As <see cref="BringHome"/>, for DDL that removes all rows: they are not brought, but go at the owners when these learn of that. Nothing may have been written elsewhere by this transaction.</summary>
     void Forget(SpreadTable table);

@@ -1,5 +1,6 @@
 using Npgsql;
 using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd;
 
@@ -48,12 +49,6 @@ internal sealed class BankMigrations : IAsyncDisposable
     /// <summary>Compares a search in the index with a scan.</summary>
     private static string MissedByIndex(int balance) =>
         $"abs((SELECT count(*) FROM account WHERE balance = {balance}) - (SELECT count(*) FROM account WHERE balance + 0 = {balance}))";
-
-    private static async Task<object?> RunAsync(NpgsqlConnection connection, string sql)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        return await command.ExecuteScalarAsync();
-    }
 
     private static async Task ExpectNoneAsync(NpgsqlConnection connection, string count)
     {

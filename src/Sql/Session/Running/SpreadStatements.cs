@@ -159,20 +159,13 @@ internal sealed class SpreadStatements(
         await elsewhere.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
         transaction.WaitsForOwners = true;
         await threads.Reach;
-        Task? wait = null;
         if (dropsRows && !elsewhere.HasWrites)
         {
             elsewhere.Forget(table);
         }
         else
         {
-            wait = elsewhere.BringHome(table);
-        }
-
-        if (wait is not null)
-        {
-            transaction.RollbackStatement();
-            return wait;
+            elsewhere.BringHome(table);
         }
 
         transaction.EndStatement();

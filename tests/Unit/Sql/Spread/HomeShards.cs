@@ -211,11 +211,7 @@ internal sealed class HomeShards(Database database) : IShards
 
         public void TryDefinition(SpreadTable table) => Use(table, true);
 
-        public Task? BringHome(SpreadTable table)
-        {
-            Forget(table);
-            return null;
-        }
+        public void BringHome(SpreadTable table) => Forget(table);
 
         public void Forget(SpreadTable table) => Assert.Equal(WriteOutcome.Done, Use(table, true).Delete(SystemSpaces.Schema, Key(table.SpaceId)).Outcome);
 
