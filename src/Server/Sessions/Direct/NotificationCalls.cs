@@ -15,7 +15,7 @@ internal sealed class NotificationCalls(InstanceContext here, Membership member,
     /// <summary>An outcome is told for longer than a failover of the home takes.</summary>
     private const int MostTries = 20;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
+    private TimeSpan Limit => SpreadRows.FailoverTimeOf(member) / 2;
 
     /// <summary>Answers the call.</summary>
     /// <param name="desk">Null unless this instance is the home's primary.</param>
@@ -34,25 +34,16 @@ internal sealed class NotificationCalls(InstanceContext here, Membership member,
 
     public async ValueTask SettleAsync(DirectBatch batch, CommitOutcome outcome)
     {
+        // The commit may have ended on the log's thread.
+        await PoolThread.Reach;
         if (!await TryTellAsync(batch, outcome).ConfigureAwait(false))
         {
             _ = InsistAsync(batch, outcome);
         }
     }
 
-    private static bool TryTellHere(DirectNotifications? desk, DirectBatch batch, CommitOutcome outcome)
-    {
-        if (outcome == CommitOutcome.Open)
-        {
-            desk?.Reserve(batch);
-        }
-        else
-        {
-            desk?.Settle(batch, outcome);
-        }
-
-        return desk is not null;
-    }
+    private static bool TryTellHere(DirectNotifications? desk, DirectBatch batch, CommitOutcome outcome) =>
+        desk is not null && (outcome == CommitOutcome.Open ? desk.TryReserve(batch) : desk.TrySettle(batch, outcome));
 
     private async Task InsistAsync(DirectBatch batch, CommitOutcome outcome)
     {

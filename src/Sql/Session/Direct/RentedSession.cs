@@ -193,7 +193,8 @@ public sealed class RentedSession
     {
         IDirectTicket ticket = terms.Ticket!;
         return terms.Courier!.CommitAsync(
-            new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications), () => TryKeepAsync(ticket),
+            new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications),
+            () => refusal.IsRefused || round.TakeStop() ? new(false) : TryKeepAsync(ticket),
             isKept => isKept ? CommitOutcome.Durable : CommitOutcome.Failed);
     }
 

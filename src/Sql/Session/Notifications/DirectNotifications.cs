@@ -1,46 +1,59 @@
-using System.Collections.Concurrent;
-
 namespace Picodata.Sql;
 
 /// <summary>
 /// Keeps the places of direct transactions in the line of the home's <see cref="NotificationHub"/>
-/// (docs/internals/direct.md#notifications). Thread-safe.
+/// (docs/internals/direct.md#notifications). Calls may be repeated, and may overtake each other. Thread-safe.
 /// </summary>
 public sealed class DirectNotifications
 {
     /// <summary>All later notifications wait for a reserved place, so its sender must not stay silent for longer.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<Guid, TaskCompletionSource<CommitOutcome>> reserved = new();
+    /// <summary>A sender repeats its calls for less time than this.</summary>
+    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<Guid, (NotificationHub.Batch Queued, ITimer Limit)> reserved = [];
+    private readonly HashSet<Guid> settled = [];
+    private readonly Queue<(Guid Id, long At)> settledInOrder = [];
     private readonly NotificationHub hub;
     private readonly TimeProvider time;
+    private readonly Func<bool> isPrimary;
 
-    internal DirectNotifications(NotificationHub hub, TimeProvider time) => (this.hub, this.time) = (hub, time);
+    /// <param name="isPrimary">False when this instance may have a successor, which has other listeners.</param>
+    internal DirectNotifications(NotificationHub hub, TimeProvider time, Func<bool> isPrimary) =>
+        (this.hub, this.time, this.isPrimary) = (hub, time, isPrimary);
 
     /// <summary>Gives a transaction its place. It holds its locks, so it comes after the transactions that it has waited for.</summary>
-    public void Reserve(DirectBatch batch)
+    public bool TryReserve(DirectBatch batch)
     {
-        var outcome = new TaskCompletionSource<CommitOutcome>();
-        if (reserved.TryAdd(batch.Id, outcome))
+        bool mayReserve = isPrimary();
+        lock (gate)
         {
-            _ = KeepAsync(batch, outcome.Task);
+            if (mayReserve && !settled.Contains(batch.Id) && !reserved.ContainsKey(batch.Id))
+            {
+                reserved[batch.Id] = (Enqueue(batch), time.CreateTimer(_ => Expire(batch.Id), null, Patience, Timeout.InfiniteTimeSpan));
+            }
+
+            return reserved.ContainsKey(batch.Id);
         }
     }
 
     /// <summary>
-    /// Frees a transaction's place. A call without a place is late, repeated, or meant for an earlier primary. Nobody knows then who has
-    /// got the notifications, so their listeners are disconnected.
+    /// Frees a transaction's place. A commit without a place is late, or was reserved at an earlier primary. Nobody knows then who has got
+    /// its notifications, so their listeners are disconnected. Returns false when the next primary may have to be told too.
     /// </summary>
-    public void Settle(DirectBatch batch, CommitOutcome outcome)
+    public bool TrySettle(DirectBatch batch, CommitOutcome outcome)
     {
-        if (reserved.TryRemove(batch.Id, out TaskCompletionSource<CommitOutcome>? waiting))
+        lock (gate)
         {
-            waiting.SetResult(outcome);
+            if (TryRemember(batch.Id) && !TryFree(batch.Id, outcome) && outcome != CommitOutcome.Failed)
+            {
+                hub.Settle(Enqueue(batch), CommitOutcome.Unknown);
+            }
         }
-        else if (outcome != CommitOutcome.Failed)
-        {
-            hub.Settle(Enqueue(batch), CommitOutcome.Unknown);
-        }
+
+        return isPrimary();
     }
 
     private NotificationHub.Batch Enqueue(DirectBatch batch)
@@ -50,18 +63,35 @@ public sealed class DirectNotifications
         return queued;
     }
 
-    private async Task KeepAsync(DirectBatch batch, Task<CommitOutcome> outcome)
+    /// <summary>Returns false when the outcome was told before.</summary>
+    private bool TryRemember(Guid id)
     {
-        NotificationHub.Batch queued = Enqueue(batch);
-        using ITimer limit = time.CreateTimer(_ => Expire(batch.Id), null, Patience, Timeout.InfiniteTimeSpan);
-        hub.Settle(queued, await outcome.ConfigureAwait(false));
+        while (settledInOrder.TryPeek(out (Guid Id, long At) oldest) && time.GetElapsedTime(oldest.At) > Memory)
+        {
+            settled.Remove(settledInOrder.Dequeue().Id);
+        }
+
+        settledInOrder.Enqueue((id, time.GetTimestamp()));
+        return settled.Add(id);
+    }
+
+    private bool TryFree(Guid id, CommitOutcome outcome)
+    {
+        if (!reserved.Remove(id, out (NotificationHub.Batch Queued, ITimer Limit) place))
+        {
+            return false;
+        }
+
+        place.Limit.Dispose();
+        hub.Settle(place.Queued, outcome);
+        return true;
     }
 
     private void Expire(Guid id)
     {
-        if (reserved.TryRemove(id, out TaskCompletionSource<CommitOutcome>? waiting))
+        lock (gate)
         {
-            waiting.SetResult(CommitOutcome.Unknown);
+            TryFree(id, CommitOutcome.Unknown);
         }
     }
 }

@@ -13,7 +13,10 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     private const int BytesOfChannel = 512;
 
     private readonly List<Step> steps = [];
-    private readonly HashSet<Notification> sent = [];
+
+    /// <summary>Without the sender: a resumed session has another process id than the one that its direct rounds give.</summary>
+    private readonly HashSet<(string Channel, string Payload)> sent = [];
+
     private readonly OrderedDictionary<string, uint> databaseOf = new(StringComparer.Ordinal);
     private Listener? listener;
 
@@ -44,10 +47,10 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     /// <summary>Does nothing when the transaction has sent the same before.</summary>
     public void Notify(Notification notification)
     {
-        if (!sent.Contains(notification))
+        if (!sent.Contains((notification.Channel, notification.Payload)))
         {
             Add(new Step(notification.Channel, IsListen: false, notification));
-            sent.Add(notification);
+            sent.Add((notification.Channel, notification.Payload));
         }
     }
 
@@ -63,7 +66,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
             memory.GiveBack(step.Bytes);
             if (step.Sent is not null)
             {
-                sent.Remove(step.Sent);
+                sent.Remove((step.Sent.Channel, step.Sent.Payload));
             }
         }
 
