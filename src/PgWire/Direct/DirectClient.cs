@@ -188,17 +188,7 @@ internal sealed class DirectClient : IDisposable
     /// <summary>Finds the route of a round and follows it, unless earlier rounds have failed there.</summary>
     private async ValueTask<DirectReply> SendAsync(DirectRound round, RestingSession session, long ticket)
     {
-        var request = new DirectRequest(session.Profile, round.Messages, Block?.State)
-        {
-            LockTicket = ticket,
-
-            // A session that listens gets its own notifications before ReadyForQuery.
-            SenderId = session.HasBlocks ? session.ProcessId : null,
-            Prepared = round.Prepared,
-            Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
-            OnlyDescribes = round.OnlyDescribes,
-            Taken = !Draws.IsEmpty && round.Steps.Exists(step => step.Text.MayAskForDraws) ? [.. Draws.Taken] : [],
-        };
+        DirectRequest request = RequestOf(round, session, ticket);
         if (!Draws.HasRoom || direct.Places.Sessions?.Rent(request.Profile, request.Block) is not { } finding)
         {
             return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
@@ -264,6 +254,19 @@ internal sealed class DirectClient : IDisposable
         Draws.Pending.AddRange(reply.Drawn);
         return reply;
     }
+
+    private DirectRequest RequestOf(DirectRound round, RestingSession session, long ticket) =>
+        new(session.Profile, round.Messages, Block?.State)
+        {
+            LockTicket = ticket,
+
+            // A session that listens gets its own notifications before ReadyForQuery.
+            SenderId = session.HasBlocks ? session.ProcessId : null,
+            Prepared = round.Prepared,
+            Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
+            OnlyDescribes = round.OnlyDescribes,
+            Taken = !Draws.IsEmpty && round.Steps.Exists(step => step.Text.MayAskForDraws) ? [.. Draws.Taken] : [],
+        };
 
     /// <summary>Why a round goes to the home at once; null when it is tried.</summary>
     private HomeReason? RefusalOf(RoundRoute route, RestingSession session)

@@ -56,8 +56,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     /// <summary>Has a request that is running taken back. Never waits.</summary>
     /// <param name="owner">Null for this instance.</param>
-    public void Stop(DirectOwner? owner, DirectRequest running) =>
-        _ = RunAsync(owner, new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket }).AsTask();
+    public void Stop(DirectOwner? owner, DirectRequest running)
+    {
+        var stop = new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket };
+        _ = (owner is { IsHere: false } ? places.SendAsync(owner.Address, stop) : StopHere(stop)).AsTask();
+    }
 
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
     {

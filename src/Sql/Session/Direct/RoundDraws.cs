@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 /// <summary>Draws the values of sequences for the round of a rented session (docs/internals/leases.md#sequences).</summary>
 internal sealed class RoundDraws(EvaluationContext evaluation)
 {
-    /// <summary>The reply carries the values, so that a repetition at the home leaves no gap. With more of them it does leave one.</summary>
+    /// <summary>The reply carries so many values, so that a repetition at the home leaves no gap.</summary>
     private const int MostListed = 1024;
 
     private IDirectRows? rows;
