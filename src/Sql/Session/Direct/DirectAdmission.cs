@@ -63,6 +63,12 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             run.Watch.Start();
         }
 
+        // An owner fetches such rows one by one, where the home would exchange them in bulk.
+        if (plan.Keyed.Unkeyed is not [])
+        {
+            run.Watch.Limit();
+        }
+
         hasRunPlan = true;
         Draws.BeginStatement();
     }

@@ -9,10 +9,14 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>What <see cref="Limit"/> allows.</summary>
+    private static readonly TimeSpan LimitedTime = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock gate = new();
     private Func<TimeSpan, HomeReason?>? obstacleAfter;
     private ITimer? timer;
     private long startedAt;
+    private long? limitedAt;
     private volatile bool hasStopped;
 
     public bool HasWaited { get; private set; }
@@ -21,8 +25,9 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
     public bool HasStopped => hasStopped;
 
     /// <summary>Begins a round or its planning. Brief work needs no timer, so nothing is asked before <see cref="Start"/>.</summary>
-    /// <param name="obstacle">Gets the time since then, on another thread. Returns null when the work may go on.</param>
-    public void Begin(Func<TimeSpan, HomeReason?> obstacle) => (obstacleAfter, HasWaited, hasStopped) = (obstacle, false, false);
+    /// <param name="obstacle">Gets the time since then, on another thread. Its null lets the work go on.</param>
+    public void Begin(Func<TimeSpan, HomeReason?>? obstacle) =>
+        (obstacleAfter, limitedAt, HasWaited, hasStopped) = (obstacle, null, false, false);
 
     /// <summary>What follows may take long.</summary>
     public void Start()
@@ -34,6 +39,16 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
                 startedAt = time.GetTimestamp();
                 timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
             }
+        }
+    }
+
+    /// <summary>Call this before work that the home does better. Unless the round ends soon, the home repeats it.</summary>
+    public void Limit()
+    {
+        Start();
+        lock (gate)
+        {
+            limitedAt ??= time.GetTimestamp();
         }
     }
 
@@ -57,17 +72,21 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
         }
     }
 
+    private HomeReason? FindObstacle() => limitedAt is { } since && time.GetElapsedTime(since) >= LimitedTime
+        ? HomeReason.TooLong
+        : obstacleAfter?.Invoke(time.GetElapsedTime(startedAt));
+
     private void Look()
     {
         lock (gate)
         {
-            if (timer is null || hasStopped || obstacleAfter!(time.GetElapsedTime(startedAt)) is not { } reason)
+            if (timer is null || hasStopped || FindObstacle() is not { } reason)
             {
                 return;
             }
 
-            // The holder's commit may have cost the round its ticket.
-            refusal.Refuse(HasWaited && reason == HomeReason.Unavailable ? HomeReason.LockWait : reason);
+            // The wait may have used the time up, or the holder's commit may have cost the round its ticket.
+            refusal.Refuse(HasWaited ? HomeReason.LockWait : reason);
             hasStopped = true;
         }
 

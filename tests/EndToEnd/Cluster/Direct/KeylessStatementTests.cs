@@ -44,6 +44,19 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
     }
 
     [Fact]
+    public async Task A_long_search_moves_to_the_home()
+    {
+        await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
+        const string search = "SELECT count(*) FROM account WHERE team = 3 AND pg_sleep({0})::text = ''";
+        await Cluster.UntilAsync("a short one is direct", async () =>
+            await RunAsync(client, search.Replace("{0}", "0")) is 10L && await WasDirectAsync(client));
+
+        Assert.Equal(10L, await RunAsync(client, search.Replace("{0}", "0.2")));
+
+        Assert.False(await WasDirectAsync(client));
+    }
+
+    [Fact]
     public async Task A_function_scans_a_large_table_at_the_home()
     {
         await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
