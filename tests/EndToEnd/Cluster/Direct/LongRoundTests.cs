@@ -67,8 +67,10 @@ public sealed class LongRoundTests(DirectCluster cluster)
         Task<string> sleeping = StateOfAsync(client, Slow(t, 1000));
         await UntilLockedAsync(t);
 
-        Assert.Equal(pid, await cluster.AtHomeAsync($"SELECT min(pid) FROM pg_locks WHERE relation = '{t}'::regclass"));
-        Assert.Null(await cluster.AtHomeAsync($"SELECT n FROM {t} WHERE id + 0 = {Key} FOR UPDATE SKIP LOCKED"));
+        // The statement holds nothing for a moment if a late lease moves it to the home.
+        await cluster.Processes.UntilAsync("its locks are seen", async () =>
+            pid.Equals(await cluster.AtHomeAsync($"SELECT min(pid) FROM pg_locks WHERE relation = '{t}'::regclass"))
+            && await cluster.AtHomeAsync($"SELECT n FROM {t} WHERE id + 0 = {Key} FOR UPDATE SKIP LOCKED") is null);
         await cluster.AtHomeAsync($"SELECT {function}({pid})");
 
         Assert.Equal(state, await sleeping);
