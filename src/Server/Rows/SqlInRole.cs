@@ -52,7 +52,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     public DirectSessions? Direct => engine?.Sql.Direct;
 
     /// <summary>Null unless <see cref="Writes"/>.</summary>
-    public DirectNotifications? Notifications => engine is { Beside: Coordination } home ? home.Sql.DirectNotifications : null;
+    public DirectNotifications? Notifications => engine is { Beside: Coordination } home ? home.Sql.Direct.Notifications : null;
 
     /// <summary>What is there as long as the engine is; null when there is none.</summary>
     public IAsyncDisposable? Beside => engine?.Beside;

@@ -14,6 +14,9 @@ internal struct MissedCancel
     /// <summary>True when the next statement has already been tried, so its client is waiting for it.</summary>
     public bool FollowsAttempt { get; private set; }
 
+    /// <summary>Is told of each arrival, outside of the lock. Null when nobody runs statements for the session.</summary>
+    public Action<bool>? Watcher { get; set; }
+
     public void NoteArrival(TimeProvider time) => arrivedAt = time.GetTimestamp();
 
     /// <summary>A cancel that has arrived during the attempt becomes due.</summary>

@@ -37,7 +37,10 @@ internal sealed class SessionCore
         }
 
         var memory = new StatementMemory(0, Share);
-        Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share), Refusal);
+        Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share))
+        {
+            Watch = Refusal is { } refusal ? new RoundWatch(engine.Time, refusal, () => Work!.Cancel(CancelReason.LeftToHome)) : null,
+        };
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);

@@ -21,10 +21,8 @@ internal enum CancelReason
 /// <summary>
 /// The running call of a session, and what ends it early: cancel requests, time limits, a lost connection. A cancel that arrives between calls does nothing. <see cref="Cancel"/> comes from any thread.
 /// </summary>
-/// <param name="refusal">Null unless the session is a rented one.</param>
 internal sealed class SessionWork(
-    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values,
-    RoundRefusal? refusal) : IDisposable
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values) : IDisposable
 {
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
@@ -37,7 +35,6 @@ internal sealed class SessionWork(
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
-    private long calls;
     private bool isAbandoned;
     private MissedCancel missedCancel;
 
@@ -66,17 +63,17 @@ internal sealed class SessionWork(
     public bool FollowsAttempt => missedCancel.FollowsAttempt;
 
     /// <summary>Null unless the session is a rented one.</summary>
-    public RoundWatch? Watch => refusal is null ? null : field ??= new(engine.Time, refusal, () => Cancel(CancelReason.LeftToHome));
-
-    /// <inheritdoc cref="ISqlSession.WatchCancels"/>
-    public Action<bool>? CancelWasMissed { private get; set; }
+    public RoundWatch? Watch { get; init; }
 
     private TimeSpan StatementLimit => timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
 
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
     public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
-    /// <param name="call">The number of the one call that is meant; null for whichever is running.</param>
+    /// <inheritdoc cref="ISqlSession.WatchCancels"/>
+    public void WatchCancels(Action<bool> missed) => missedCancel.Watcher = missed;
+
+    /// <param name="call">The <see cref="QueryStart"/> of the call whose time limit has run out; null for whichever is running.</param>
     public void Cancel(CancelReason why, long? call = null)
     {
         bool isMissed;
@@ -87,7 +84,7 @@ internal sealed class SessionWork(
             {
                 missedCancel.NoteArrival(engine.Time);
             }
-            else if (IsRunning && reason == CancelReason.None && (call ?? calls) == calls)
+            else if (IsRunning && reason == CancelReason.None && (call is null || (limit is not null && call == QueryStart)))
             {
                 reason = why;
                 ending.IsWanted = true;
@@ -98,7 +95,7 @@ internal sealed class SessionWork(
 
         if (isMissed)
         {
-            CancelWasMissed?.Invoke(Volatile.Read(ref isAbandoned));
+            missedCancel.Watcher?.Invoke(Volatile.Read(ref isAbandoned));
         }
     }
 
@@ -144,7 +141,7 @@ internal sealed class SessionWork(
         bool isCancelled;
         lock (gate)
         {
-            (IsRunning, calls, isCancelled) = (true, calls + 1, !precedesStatement && missedCancel.Take());
+            (IsRunning, isCancelled) = (true, !precedesStatement && missedCancel.Take());
             if (reason != CancelReason.None)
             {
                 reason = CancelReason.None;
@@ -181,8 +178,11 @@ internal sealed class SessionWork(
         if (most > TimeSpan.Zero)
         {
             // A timer may fire after it was disposed of, when a rented session serves another client.
-            limit = engine.Time.CreateTimer(
-                call => Cancel(CancelReason.StatementTimeout, (long)call!), calls, most, Timeout.InfiniteTimeSpan);
+            lock (gate)
+            {
+                limit = engine.Time.CreateTimer(
+                    call => Cancel(CancelReason.StatementTimeout, (long)call!), QueryStart, most, Timeout.InfiniteTimeSpan);
+            }
         }
     }
 

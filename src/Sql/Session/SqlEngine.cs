@@ -30,7 +30,6 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         var planBudget = new PlanBudget(options.ClientMemory);
         Plans = new PlanCaches(planBudget, options.Counters.For(0));
         Direct = new DirectSessions(this);
-        DirectNotifications = new DirectNotifications(Notifications, time, () => database.MayAnswer(0));
         Named = new NamedTransactions(database, AdvisoryLocks);
         committed = new CommittedCatalog(database, options, Named);
         Parameters = new EngineParameters(database, options, committed);

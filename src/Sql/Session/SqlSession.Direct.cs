@@ -28,7 +28,7 @@ public sealed partial class SqlSession
     public void NoteAttempt(TimeSpan length, string lastText) => work.NoteAttempt(length, lastText);
 
     /// <inheritdoc/>
-    public void WatchCancels(Action<bool> missed) => work.CancelWasMissed = missed;
+    public void WatchCancels(Action<bool> missed) => work.WatchCancels(missed);
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);

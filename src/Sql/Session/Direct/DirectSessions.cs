@@ -25,7 +25,14 @@ public sealed class DirectSessions
     private int rented;
     private bool isClosing;
 
-    internal DirectSessions(SqlEngine engine) => (this.engine, Stops) = (engine, new RoundStops(engine.Time));
+    internal DirectSessions(SqlEngine engine)
+    {
+        (this.engine, Stops) = (engine, new RoundStops(engine.Time));
+        Notifications = new DirectNotifications(engine.Notifications, engine.Time, () => engine.Database.MayAnswer(0));
+    }
+
+    /// <summary>At the home: takes the notifications of the transactions that rented sessions commit anywhere.</summary>
+    public DirectNotifications Notifications { get; }
 
     /// <summary>Ends rounds from outside.</summary>
     public RoundStops Stops { get; }
