@@ -31,7 +31,7 @@ namespace Picodata.PgWire;
 internal sealed class SessionLoop(PgConnection connection, ISqlSession session, FrameWriter writer, MessageReader reader, ILogger logger)
 {
     /// <summary>Bytes of a message that may be handled on a thread that serves many connections.</summary>
-    private const int BriefMessage = 16 * 1024;
+    public const int BriefMessage = 16 * 1024;
 
     /// <summary>What is made of each byte of a long message while it is carried out, as measured with many short literals.</summary>
     private const int BytesOfText = 12, BytesOfParameter = 3;

@@ -194,7 +194,7 @@ internal sealed class DirectClient : IDisposable
             return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
         }
 
-        if (round.Messages.Length > DirectRound.LongestBrief)
+        if (round.Messages.Length > SessionLoop.BriefMessage)
         {
             await PoolThread.Reach;
         }

@@ -18,9 +18,6 @@ internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnly
 /// </summary>
 internal sealed class DirectRound
 {
-    /// <summary>Bytes. A longer round is not handled on a thread that serves many clients.</summary>
-    public const int LongestBrief = 16 * 1024;
-
     /// <summary>A longer round goes to the home, because these bytes count in no session's memory.</summary>
     private const int Longest = 64 * 1024;
 

@@ -16,7 +16,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
     /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
     public async ValueTask<DirectReply> RunAsync(IDirectRows? rows, CancellationToken lost)
     {
-        if (request.Messages.Length > DirectRound.LongestBrief)
+        if (request.Messages.Length > SessionLoop.BriefMessage)
         {
             await PoolThread.Reach;
         }

@@ -23,6 +23,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     private ReadScope? admitted;
     private HashSet<ReadScope>? further;
     private volatile uint[] readCopies = [];
+    private bool isTooLarge;
 
     public IDirectRows Rows => rows;
 
@@ -43,7 +44,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// <summary>The statement may have locked rows in the copy of a global table.</summary>
     public bool LocksCopies { get; private set; }
 
-    public HomeReason? Refusal => Coordinated?.Refusal;
+    public HomeReason? Refusal => isTooLarge ? HomeReason.TooLong : Coordinated?.Refusal;
 
     public BlockPart[] OtherParts => Coordinated?.Kept ?? [];
 
@@ -153,7 +154,12 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
                 ? Admits(write.SpaceId, write.Bucket, writes: true)
                 : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket)));
 
-    public ValueTask<long?> CommitAsync(Transaction transaction) => Coordinated?.CommitAsync(transaction) ?? CommitHereAsync(transaction);
+    public ValueTask<long?> CommitAsync(Transaction transaction)
+    {
+        // A statement can pass the limit between two looks of its watch.
+        isTooLarge = transaction.WriteCount > MostWrites;
+        return isTooLarge ? default : Coordinated?.CommitAsync(transaction) ?? CommitHereAsync(transaction);
+    }
 
     /// <summary>Commits a statement that has no part at another owner.</summary>
     public ValueTask<long?> CommitHereAsync(Transaction transaction) =>

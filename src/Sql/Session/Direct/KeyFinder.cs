@@ -12,9 +12,6 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed class KeyFinder
 {
-    /// <summary>No cancel reaches the planning here.</summary>
-    private static readonly TimeSpan LongestPlanning = TimeSpan.FromMilliseconds(500);
-
     private readonly SessionCore core;
     private readonly SessionPlans plans;
     private readonly StatementRights rights;
@@ -64,7 +61,8 @@ public sealed class KeyFinder
         if (!hasLimit)
         {
             hasLimit = true;
-            core.Work.Watch!.Begin(static age => age >= LongestPlanning ? HomeReason.TooLong : null);
+            // No cancel reaches the planning here.
+            core.Work.Watch!.Begin(static age => age >= RoundWatch.LimitedTime ? HomeReason.TooLong : null);
         }
 
         try

@@ -109,7 +109,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     }
 
     /// <summary>Leaves the round to the home when its transaction has sent too much.</summary>
-    public void Admit(Notification[] sent) => refusal.Require(sent.Sum(one => one.Bytes) <= MostNotifiedBytes, HomeReason.Function);
+    public void Admit(long sentBytes) => refusal.Require(sentBytes <= MostNotifiedBytes, HomeReason.Function);
 
     /// <summary>Gives up the round's own rows, and what earlier rounds have done since a savepoint.</summary>
     /// <param name="savepoint">The block's parts at that time. Null gives up the whole transaction, with its snapshot.</param>

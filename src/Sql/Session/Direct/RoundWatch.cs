@@ -10,7 +10,7 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What <see cref="Limit"/> allows.</summary>
-    private static readonly TimeSpan LimitedTime = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan LimitedTime = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
     private Func<TimeSpan, HomeReason?>? obstacleAfter;

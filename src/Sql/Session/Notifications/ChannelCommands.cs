@@ -55,7 +55,7 @@ internal sealed class ChannelCommands(
         }
 
         transaction.Channels.Notify(new Notification(round?.Sender ?? login.ProcessId, channel, payload));
-        round?.Admit(transaction.Channels.Sent);
+        round?.Admit(transaction.Channels.SentBytes);
     }
 
     /// <summary>PostgreSQL truncates a long identifier, and clients know the channel by the truncated name.</summary>

@@ -26,6 +26,9 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     /// <summary>The notifications of the transaction, oldest first.</summary>
     public Notification[] Sent => steps.Count == 0 ? [] : [.. steps.Select(step => step.Sent).OfType<Notification>()];
 
+    /// <summary>The size of <see cref="Sent"/>.</summary>
+    public long SentBytes { get; private set; }
+
     /// <summary>In the order in which they were first listened on.</summary>
     public IEnumerable<string> Names => databaseOf.Keys;
 
@@ -51,6 +54,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
         {
             Add(new Step(notification.Channel, IsListen: false, notification));
             sent.Add((notification.Channel, notification.Payload));
+            SentBytes += notification.Bytes;
         }
     }
 
@@ -67,6 +71,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
             if (step.Sent is not null)
             {
                 sent.Remove((step.Sent.Channel, step.Sent.Payload));
+                SentBytes -= step.Bytes;
             }
         }
 
@@ -88,6 +93,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
         // they stay counted until they are delivered
         steps.Clear();
         sent.Clear();
+        SentBytes = 0;
         try
         {
             await hub.Commit(batch, commit).ConfigureAwait(false);
@@ -98,9 +104,9 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
                 Apply(step, database);
             }
         }
-        catch (DbException failure) when (failure.SqlState != SqlStates.StatementCompletionUnknown)
+        catch (DbException failure)
         {
-            outcome = CommitOutcome.Failed;
+            outcome = NotifyingCommit.OutcomeOf(failure.SqlState);
             throw;
         }
         finally

@@ -62,18 +62,22 @@ public sealed class LongRoundTests(DirectCluster cluster)
     public async Task An_administrator_sees_and_ends_it(string instance, string function, string state)
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await ConnectAsync(t, instance);
-        int pid = client.ProcessID;
-        Task<string> sleeping = StateOfAsync(client, Slow(t, 1000));
-        await UntilLockedAsync(t);
 
-        // The statement holds nothing for a moment if a late lease moves it to the home.
-        await cluster.Processes.UntilAsync("its locks are seen", async () =>
-            pid.Equals(await cluster.AtHomeAsync($"SELECT min(pid) FROM pg_locks WHERE relation = '{t}'::regclass"))
-            && await cluster.AtHomeAsync($"SELECT n FROM {t} WHERE id + 0 = {Key} FOR UPDATE SKIP LOCKED") is null);
-        await cluster.AtHomeAsync($"SELECT {function}({pid})");
+        await cluster.Processes.UntilAsync("the locks of a direct statement are seen", async () =>
+        {
+            await using NpgsqlConnection client = await ConnectAsync(t, instance);
+            int pid = client.ProcessID;
+            Task<string> sleeping = StateOfAsync(client, Slow(t, 1000));
+            await UntilLockedAsync(t);
+            object? holder = await cluster.AtHomeAsync($"SELECT min(pid) FROM pg_locks WHERE relation = '{t}'::regclass");
+            bool isLocked = await cluster.AtHomeAsync($"SELECT n FROM {t} WHERE id + 0 = {Key} FOR UPDATE SKIP LOCKED") is null;
+            bool isStillDirect = await cluster.AtHomeAsync(WasDirect(client)) is true;
+            await cluster.AtHomeAsync($"SELECT {function}({pid})");
 
-        Assert.Equal(state, await sleeping);
+            Assert.Equal(state, await sleeping);
+            return isStillDirect && isLocked && pid.Equals(holder);
+        });
+
         Assert.Equal(1, await cluster.AtHomeAsync(Add(t, Key)));
     }
 
