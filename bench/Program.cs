@@ -23,6 +23,7 @@ string? workload = args.SkipWhile(argument => argument != "--workload").ElementA
     ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
     ("analysis", root => new AnalysisRun(root).Run()),
     ("tpch", root => new TpchRun(root).Run()),
+    ("everyday", root => new EverydayRun(root, Number("--rows", 1_000_000)).Run()),
     ("standby", root => new StandbyRun(root, seconds).Run()),
     ("catchup", root => new CatchUpRun(root, missed).Run()),
     ("shards", RunShards),
