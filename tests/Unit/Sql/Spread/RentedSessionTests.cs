@@ -26,6 +26,9 @@ public sealed class RentedSessionTests : IAsyncLifetime
         await admin.RunAsync("create table t (id int primary key, n int); insert into t values (1, 0)");
         await places.Coordinator.MoveAsync(places.Bench.Engine.SpreadTables.Single(), [.. Enumerable.Range(1, 3000)], "owner1", default);
         await places.CopyGlobalAsync("owner1");
+
+        // The move can still hold the row's lock at the owner, and a round that has waited for a lock ends with another reason.
+        await RunAsync("select from t where id = 1 for update", null, new OpenTicket());
     }
 
     public async ValueTask DisposeAsync()
