@@ -21,6 +21,21 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     /// <summary>Bytes; 0: any number.</summary>
     public long Limit => limit;
 
+    /// <summary>The bytes that can be taken now, from this share and those above it.</summary>
+    public long Room
+    {
+        get
+        {
+            long room = long.MaxValue;
+            for (MemoryShare? share = this; share is not null; share = share.Above)
+            {
+                room = share.Limit > 0 ? Math.Min(room, share.Limit - share.Used) : room;
+            }
+
+            return room;
+        }
+    }
+
     /// <summary>For the error: what takes the memory.</summary>
     public string Holds { get; init; } = "statements, messages and results";
 

@@ -52,6 +52,20 @@ public static class RunningStatement
         }
     }
 
+    /// <summary>Does work for the whole instance, which no cancel of the running statement may end.</summary>
+    public static T Apart<T>(Func<T> work)
+    {
+        (Ending? served, current.Value) = (current.Value, null);
+        try
+        {
+            return work();
+        }
+        finally
+        {
+            current.Value = served;
+        }
+    }
+
     /// <summary>Throws 57014 when the statement was cancelled. A long statement also lets others go first here (<see cref="TimeSlice"/>).</summary>
     public static void ThrowIfCancelled()
     {

@@ -13,6 +13,11 @@ public sealed partial class Database
 {
     internal Engine Engine { get; private init; } = null!;
 
+    public SearchIndexes SearchIndexes { get; }
+
+    /// <summary>Where statements keep rows that do not fit in their memory.</summary>
+    public Files.ScratchSpace Scratch { get; }
+
     /// <summary>The newest committed schema.</summary>
     public DatabaseSchema Schema => Engine.Schema;
 

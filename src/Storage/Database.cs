@@ -56,6 +56,8 @@ public sealed partial class Database : IAsyncDisposable
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
         Scrub = new FileScrub(this, pipeline, removal, environment, background);
         Comparison = new RowComparison(this, background);
+        Scratch = new ScratchSpace(environment.Files, options.Directory, () => engine.UsedMemory);
+        SearchIndexes = new SearchIndexes(engine, environment);
     }
 
     public FileScrub Scrub { get; }
@@ -147,6 +149,7 @@ public sealed partial class Database : IAsyncDisposable
         if (Interlocked.Exchange(ref disposed, 1) != 0)
             return;
         await background.StopAsync().ConfigureAwait(false);
+        await SearchIndexes.CloseAsync().ConfigureAwait(false);
         await checkpointer.DisposeAsync().ConfigureAwait(false);
         FlushSequences();
         await pipeline.CloseAsync().ConfigureAwait(false);

@@ -213,7 +213,7 @@ public sealed class TableDef : Relation
     /// <summary>Indexes in order of their ids; the first is the primary key.</summary>
     public required IReadOnlyList<TableIndex> Indexes { get; init; }
 
-    /// <summary>Indexes that are in the catalog alone (GIN and the like). They have no parts, and storage does not know them.</summary>
+    /// <summary>Indexes without a tree or a row of <c>_index</c>, such as GIN. They have no parts, but may have search keys.</summary>
     public IReadOnlyList<TableIndex> UnbuiltIndexes { get; init; } = [];
 
     /// <summary>Built or not, in order of their ids.</summary>
@@ -357,8 +357,13 @@ public sealed class SequenceDef : Relation
 }
 
 /// <summary>What a virtual relation may look at while it makes its rows.</summary>
-public sealed class VirtualScanContext
+public sealed record VirtualScanContext
 {
+    /// <summary>
+    /// False when the scan's filter drops every row with this value in the column of this ordinal; null when it cannot tell.
+    /// </summary>
+    internal Func<int, Datum, bool>? MayPass { get; init; }
+
     public required CatalogSnapshot Catalog { get; init; }
 
     /// <summary>The statement's transaction, for relations that read system spaces.</summary>

@@ -67,6 +67,11 @@ internal sealed class ExplainCommand(
         if (statistics is not null && !ExplainText.IsJson(explain))
         {
             lines.AddRange(PlaceLines(places, isTimed));
+            if (statistics.SpilledBytes > 0)
+            {
+                lines.Add(string.Create(CultureInfo.InvariantCulture, $"Temporary File: {statistics.SpilledBytes >> 10} kB"));
+            }
+
             if (isTimed)
             {
                 lines.Add(string.Create(CultureInfo.InvariantCulture, $"Planning Time: {planning:F3} ms"));

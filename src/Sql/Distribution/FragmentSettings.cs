@@ -12,9 +12,15 @@ internal static class FragmentSettings
     private const string Start = "/*settings ", End = "*/";
 
     /// <summary>The text as it is, when the settings have their default effect.</summary>
-    public static string Attach(string sql, TypeContext types) => types is { ExtraFloatDigits: > 0, ByteaOutput: ByteaOutput.Hex }
-        ? sql
-        : string.Create(CultureInfo.InvariantCulture, $"{Start}{types.ExtraFloatDigits} {types.ByteaOutput}{End}{sql}");
+    public static string Attach(string sql, TypeContext types)
+    {
+        (double similarity, double word, double strictWord) = types.TrigramThresholds;
+        return types is { ExtraFloatDigits: > 0, ByteaOutput: ByteaOutput.Hex } && types.TrigramThresholds == TrigramThresholds.Default
+            ? sql
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{Start}{types.ExtraFloatDigits} {types.ByteaOutput} {similarity} {word} {strictWord}{End}{sql}");
+    }
 
     public static TypeContext Of(string sql)
     {
@@ -28,6 +34,9 @@ internal static class FragmentSettings
         {
             ExtraFloatDigits = int.Parse(values[0], CultureInfo.InvariantCulture),
             ByteaOutput = Enum.Parse<ByteaOutput>(values[1]),
+            TrigramThresholds = new TrigramThresholds(Number(2), Number(3), Number(4)),
         };
+
+        double Number(int at) => double.Parse(values[at], CultureInfo.InvariantCulture);
     }
 }

@@ -131,7 +131,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         }
 
         Unkeyed.Add(new KeyedUse(table, [], IsNewRow: false) { NeedsView = node is not WriteNode });
-        if (node is TableScanNode
+        if (node is TableScanNode { Lookup: null }
             and not (PointGetNode or IndexScanNode { Range: { Equal.Count: > 0 } or { In: not null } or { InArray: not null } }))
         {
             Scanned.Add(table);

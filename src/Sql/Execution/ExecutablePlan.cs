@@ -68,6 +68,13 @@ public sealed class ExecutablePlan
         return Finish(wait, run);
     }
 
+    /// <summary>Returns the one value of a query without FROM.</summary>
+    internal Datum Compute(ExecutionContext context)
+    {
+        context.Start(program.Cells, program.Locals, program.States);
+        return program.Value!.Evaluate([], context);
+    }
+
     private static StatementOutcome Finish(Task? wait, WriteRun run) => wait is not null
         ? new StatementOutcome(wait, 0, null)
         : new StatementOutcome(null, run.AffectedRows, run.Returned is null ? null : new ListSource(run.ReturnWidth, run.Returned));
@@ -87,7 +94,11 @@ public sealed class ExecutablePlan
 /// <summary>What compiling made of a plan: how to start writes, or a query; and the sizes of an execution's arrays.</summary>
 internal sealed record PlanProgram(
     Func<ExecutionContext, WriteRun>? Write, CompiledNode? Query, int Cells, int Locals, int States, bool CountsWrites, bool ReadsComputed,
-    long Bytes);
+    long Bytes)
+{
+    /// <summary>The expression of a query that has one column and no FROM; otherwise null.</summary>
+    public Evaluator? Value { get; init; }
+}
 
 /// <summary>
 /// COPY's way of inserting: the plan of <c>INSERT INTO t (...) VALUES ($1, $2, ...)</c> run for row after row with little work between.

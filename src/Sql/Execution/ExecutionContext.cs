@@ -11,7 +11,7 @@ namespace Picodata.Sql.Execution;
 /// </summary>
 public sealed partial class ExecutionContext
 {
-    private readonly List<RowSource> toDispose = [];
+    private readonly List<IDisposable> toDispose = [];
     private long steps;
 
     /// <param name="transaction">The transaction; its statement has begun.</param>
@@ -75,7 +75,10 @@ public sealed partial class ExecutionContext
         States = states == 0 ? [] : new object?[states];
     }
 
-    internal void DisposeAtEnd(RowSource source) => toDispose.Add(source);
+    internal void DisposeAtEnd(IDisposable source) => toDispose.Add(source);
+
+    /// <summary>The execution's temporary file, which is made on first use.</summary>
+    internal SpillFile SpillFile => toDispose.OfType<SpillFile>().FirstOrDefault() ?? SpillFile.Open(this);
 
     /// <summary>Gives back what subplans hold. Also done by the next execution.</summary>
     public void End()

@@ -57,10 +57,19 @@ internal sealed partial class PlanCompiler
         return batches is null ? rows : context => Choose(node, batches, rows, context);
     }
 
-    private static RowSource Choose(PlanNode node, BatchForm batches, Func<ExecutionContext, RowSource> rows, ExecutionContext context) =>
-        !batches.Input.CanRun(context) ? rows(context)
-        : batches.Input.IsShort is not { } isShort ? batches.Open(context.Statistics?.Of(node), context)
-        : new RowsOrBatches(node.Columns.Count, () => isShort(context) ? rows(context) : batches.Open(context.Statistics?.Of(node), context));
+    private static RowSource Choose(PlanNode node, BatchForm batches, Func<ExecutionContext, RowSource> rows, ExecutionContext context)
+    {
+        return !batches.Input.CanRun(context) ? rows(context)
+            : batches.Input.IsShort is not { } isShort ? OpenBatches()
+            : new RowsOrBatches(node.Columns.Count, () => isShort(context) ? rows(context) : OpenBatches());
+
+        RowSource OpenBatches()
+        {
+            BatchRows source = batches.Open(context.Statistics?.Of(node), context);
+            source.OpenRowForm = rows;
+            return source;
+        }
+    }
 
     private static bool MayRunAhead(Demand demand, BatchTraits traits) => demand == Demand.All || (demand == Demand.MostlyAll && !traits.CanFail);
 
@@ -92,5 +101,5 @@ internal sealed partial class PlanCompiler
         return subPlans[subPlan];
     }
 
-    private sealed record BatchForm(Pipeline Input, Func<NodeStatistics?, ExecutionContext, RowSource> Open);
+    private sealed record BatchForm(Pipeline Input, Func<NodeStatistics?, ExecutionContext, BatchRows> Open);
 }

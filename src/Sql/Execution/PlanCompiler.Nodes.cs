@@ -9,6 +9,9 @@ internal sealed partial class PlanCompiler
 {
     private HashSet<int>? slotTrace;
 
+    /// <summary>Of the projection that was compiled last.</summary>
+    private Evaluator[] lastOutputs = [];
+
     /// <summary>Compiles a scan's filter and notes the slots that it reads.</summary>
     private Evaluator? ScanFilter(BoundExpression? filter, out HashSet<int> slots)
     {
@@ -75,10 +78,27 @@ internal sealed partial class PlanCompiler
 
     private Func<ExecutionContext, RowSource> IndexScan(IndexScanNode scan)
     {
-        ScanShape shape = Scan(scan.Table, scan.Index.Storage.Id, scan.Ordinals, scan.Filter);
         RangeShape? range = scan.Range.IsAll ? null : Range(scan.Table, scan.Index, scan.Range);
-        return context => new IndexScanSource(shape, range, scan.Descending, context.Statistics?.Of(scan), context);
+        return RangeScan(scan, scan.Index.Storage.Id, range, scan.Descending);
     }
+
+    private Func<ExecutionContext, RowSource> RangeScan(TableScanNode scan, uint indexId, RangeShape? range, bool descending)
+    {
+        (bool shared, sharesConstants) = (sharesConstants, true);
+        ScanShape shape = Scan(scan.Table, indexId, scan.Ordinals, scan.Filter);
+        sharesConstants = shared;
+        NarrowedScan? narrowed = scan.Lookup is null ? null : new NarrowedScan(
+            scan.Table.SpaceId, indexId, descending, range is null ? null : new RangeLookupShape(indexId, range),
+            Lookup(scan.Table, scan.Lookup), mayStopEarly: reader.Demand == Demand.Few);
+        return context => new IndexScanSource(shape, range, descending, context.Statistics?.Of(scan), context) { Narrowed = narrowed };
+    }
+
+    private LookupShape Lookup(TableDef table, RowLookup lookup) => StackGuard.Checked(lookup) switch
+    {
+        TermLookup search => new TermLookupShape(search.Key, search.Sign, Expression(search.Operand)),
+        RangeLookup range => new RangeLookupShape(range.Index.Storage.Id, Range(table, range.Index, range.Range)),
+        _ => new LookupGroupShape(((LookupGroup)lookup).IsUnion, [.. ((LookupGroup)lookup).Parts.Select(part => Lookup(table, part))]),
+    };
 
     private RangeShape Range(TableDef table, TableIndex index, IndexRange range)
     {
@@ -103,8 +123,7 @@ internal sealed partial class PlanCompiler
             return _ => new EmptySource(scan.Ordinals.Count);
         }
 
-        ScanShape shape = Scan(scan.Table, 0, scan.Ordinals, scan.Filter);
-        return context => new IndexScanSource(shape, null, false, context.Statistics?.Of(scan), context);
+        return RangeScan(scan, 0, null, false);
     }
 
     private Func<ExecutionContext, RowSource> FragmentRows(FragmentNode fragment)
@@ -140,7 +159,8 @@ internal sealed partial class PlanCompiler
         readsComputed = true;
         int[] ordinals = [.. scan.Ordinals];
         Evaluator? filter = Optional(scan.Filter);
-        return context => new VirtualScanSource(scan.Table, ordinals, filter, context);
+        ColumnTests? tests = ColumnTests.Of(scan, Expression);
+        return context => new VirtualScanSource(scan.Table, ordinals, filter, context) { Tests = tests };
     }
 
     private SetCall SetCallOf(ResolvedFunction function, IReadOnlyList<BoundExpression> arguments)
@@ -166,7 +186,7 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Project(ProjectNode project)
     {
         CompiledNode input = Node(project.Input);
-        Evaluator[] outputs = Expressions(project.Outputs.Select(output => output.Expression));
+        Evaluator[] outputs = lastOutputs = Expressions(project.Outputs.Select(output => output.Expression));
         return context => new ProjectSource(input.Open(context), outputs, context);
     }
 
@@ -254,7 +274,7 @@ internal sealed partial class PlanCompiler
         CompiledNode input = Node(window.Input);
         SqlType? key = window.OrderBy.Count == 1 ? window.OrderBy[0].Expression.Type : null;
         var shape = new WindowShape(
-            [.. window.PartitionBy.Select(by => new SortKeyShape(Expression(by), false, false))], SortKeys(window.OrderBy),
+            Expressions(window.PartitionBy), SortKeys(window.OrderBy),
             [.. window.Calls.Select(call => WindowCallOf(call, key))]);
         return context => new WindowSource(shape, input.Open(context), context);
     }

@@ -38,7 +38,10 @@ internal sealed partial class PlanCompiler
 
         return new PlanProgram(
             write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root), compiler.readsComputed,
-            compiler.size.Bytes);
+            compiler.size.Bytes)
+        {
+            Value = root is ProjectNode { Input: OneRowNode, Outputs.Count: 1 } ? compiler.lastOutputs[0] : null,
+        };
     }
 
     private static bool WithCountOf(PlanNode root) => root is WriteNode or WithNode { Body: WriteNode };

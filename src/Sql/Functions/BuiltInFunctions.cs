@@ -40,6 +40,7 @@ internal static class BuiltInFunctions
         StatisticAggregates.Add(builder);
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
+        TrigramFunctions.Add(builder);
         return builder.Functions;
     }
 }

@@ -34,6 +34,12 @@ public sealed class StatementMemory
     /// <summary>Most bytes held at once since the statement began.</summary>
     public long Peak { get; private set; }
 
+    /// <summary>The bytes that can still be charged, under the limit and in the share.</summary>
+    internal long Room => Math.Min(Limit > 0 ? Limit - Used : long.MaxValue, Math.Min(share.Room, 1L << 60) + taken - Used - (3 * Portion));
+
+    /// <summary>True when three quarters of the memory are in use, and an operator that holds this much would do well to free it.</summary>
+    internal bool IsShort(long held) => held > Portion / 4 && Room is var room && room < Used / 3 && held * 4 >= room;
+
     internal void Reset()
     {
         Used = 0;
@@ -134,19 +140,20 @@ public sealed class StatementMemory
 }
 
 /// <summary>What one operator holds of the statement's memory, so that it can give back exactly that.</summary>
-internal sealed class MemoryAccount(StatementMemory memory)
+internal class MemoryAccount(StatementMemory memory)
 {
-    private long charged;
+    public long Charged { get; private set; }
 
-    public void Charge(long bytes)
+    /// <param name="bytes">Negative for memory that is given back.</param>
+    public virtual void Charge(long bytes)
     {
-        charged += bytes;
+        Charged += bytes;
         memory.Charge(bytes);
     }
 
     public void ReleaseAll()
     {
-        memory.Release(charged);
-        charged = 0;
+        memory.Release(Charged);
+        Charged = 0;
     }
 }

@@ -325,7 +325,6 @@ public sealed partial class SqlParser
             if (IsColumnName() && Word != Keyword.Nulls)
             {
                 operatorClass = ParseAnyName().Name;
-                Unused(UnusedClause.OperatorClass);
             }
 
             bool isDescending = Accept(Keyword.Desc);

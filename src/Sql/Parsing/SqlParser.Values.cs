@@ -49,7 +49,7 @@ public sealed partial class SqlParser
         bool ifNotExists = AcceptIfNotExists();
         string name = Label();
         bool isInstalled = ifNotExists && name == "plpgsql";
-        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto"))
+        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto" or "pg_trgm"))
         {
             return Unsupported($"CREATE EXTENSION {name}");
         }
@@ -61,7 +61,7 @@ public sealed partial class SqlParser
         }
 
         AcceptWord("cascade");
-        if (!isInstalled)
+        if (!isInstalled && name != "pg_trgm")
         {
             Unused(UnusedClause.Extension);
         }

@@ -3,8 +3,8 @@ namespace Picodata.Sql.Parsing;
 /// <summary>Clauses and statements that are read, and from which nothing follows here. What would change a row, a right or a guarantee is not among them: it is built, or refused.</summary>
 public enum UnusedClause
 {
-    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, Reindex, ReplicaIdentity,
-    Rules, SchemaTimeout, Storage, Tablespace, Vacuum, Vinyl,
+    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, Reindex,
+    ReplicaIdentity, Rules, SchemaTimeout, Storage, Tablespace, Vacuum, Vinyl,
 }
 
 /// <summary>What a client is told of a clause that has no effect.</summary>
@@ -22,7 +22,6 @@ public static class UnusedClauses
         [UnusedClause.Freeze] = "FREEZE has no effect here",
         [UnusedClause.NoInherit] = "NO INHERIT has no effect here: partitions get all checks, and INHERITS is not supported",
         [UnusedClause.NotValid] = "NOT VALID has no effect here: existing rows are checked",
-        [UnusedClause.OperatorClass] = "operator classes have no effect here: there is one order for each type",
         [UnusedClause.Reindex] = "REINDEX has no effect here: indexes are rebuilt at every start",
         [UnusedClause.ReplicaIdentity] = "REPLICA IDENTITY has no effect here: replicas have the whole log",
         [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: schema changes are limited, like other statements, by sql_statement_timeout",

@@ -1,22 +1,29 @@
 using Picodata.Core;
 using Picodata.Sql.Plans;
+using static Picodata.Sql.IndexMatching;
 
 namespace Picodata.Sql;
 
 // How one table is read: by a unique key, by a part of an index, or all of it.
 public sealed partial class Planner
 {
-    private const double RowCost = 1, DescentCost = 3, FilterCost = 0.1;
-
-    /// <summary>What conditions say about one column: values that it must equal, lists, bounds.</summary>
-    private readonly record struct ColumnTerm(int Ordinal, ComparisonOperator Operator, BoundExpression Value, IReadOnlyList<BoundExpression>? In, bool IsArray, BoundExpression Source)
-    {
-        /// <summary>Of a row comparison: the columns and values behind this one.</summary>
-        public (int Ordinal, BoundExpression Value)[]? Further { get; init; }
-    }
+    private const double RowCost = 1, FilterCost = 0.1;
 
     /// <summary>The best access to a table under conditions that read no other unit.</summary>
     private Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
+    {
+        Access best = ChooseTreeAccess(table, conditions, wish);
+        if (best.IsPoint || !LookupChoice.MayApply(table, conditions))
+        {
+            return best;
+        }
+
+        var lookups = new LookupChoice(table, estimateRows(table.Table.SpaceId), terms => ChooseTreeAccess(table, terms, null));
+        NoteParameters(lookups.Keys.SelectMany(key => key.Own.All), conditions);
+        return lookups.Narrow(best, conditions);
+    }
+
+    private Access ChooseTreeAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
     {
         List<ColumnTerm> terms = IndexTerms(table, conditions);
         if (table.IndexedBy is null && wish is null && FindPoint(table.Table, terms) is { } point)
@@ -59,62 +66,6 @@ public sealed partial class Planner
         return passing * Math.Log2(Math.Max(2, kept)) * 0.3;
     }
 
-    /// <summary>All rows come in the order of the primary key, ascending as it is defined.</summary>
-    private static bool IsPrimaryOrder(BoundTableSource table, OrderWish wish, List<ColumnTerm> terms, out bool reverse)
-    {
-        reverse = false;
-        return table.Table.PrimaryIndex is { IsUsable: true } primary && MatchesOrder(table, primary, 0, wish, terms, out reverse);
-    }
-
-    private static bool NeedsReverse(BoundTableSource table, OrderWish wish, List<ColumnTerm> terms) =>
-        IsPrimaryOrder(table, wish, terms, out bool reverse) && reverse;
-
-    private static Access? FindPoint(TableDef table, List<ColumnTerm> terms)
-    {
-        foreach (TableIndex index in table.Indexes)
-        {
-            if (!index.IsUnique || !index.IsUsable || index.Parts.Count > terms.Count)
-            {
-                continue;
-            }
-
-            var key = new BoundExpression[index.Parts.Count];
-            var answered = new BoundExpression[key.Length];
-            int found = 0;
-            for (; found < key.Length; found++)
-            {
-                int term = FindEqual(terms, index.Parts[found].Ordinal);
-                if (term < 0)
-                {
-                    break;
-                }
-
-                key[found] = terms[term].Value;
-                answered[found] = terms[term].Source;
-            }
-
-            if (found == key.Length)
-            {
-                return new Access { Index = index, Range = new IndexRange(key), IsPoint = true, Answered = answered, Scanned = 1, Cost = DescentCost };
-            }
-        }
-
-        return null;
-    }
-
-    private static int FindEqual(List<ColumnTerm> terms, int ordinal)
-    {
-        for (int i = 0; i < terms.Count; i++)
-        {
-            if (terms[i].Ordinal == ordinal && terms[i].Operator == ComparisonOperator.Equal && terms[i].In is null && !terms[i].IsArray)
-            {
-                return i;
-            }
-        }
-
-        return -1;
-    }
-
     /// <summary>Conditions of the form column op value, where the value is the same for all rows of the scan.</summary>
     private List<ColumnTerm> ColumnTerms(BoundRange range, IReadOnlyList<BoundExpression> conditions)
     {
@@ -150,16 +101,6 @@ public sealed partial class Planner
 
         return terms;
     }
-
-    private static BoundColumn? OwnColumn(BoundExpression e, BoundRange range) =>
-        Conditions.Bare(e) is BoundColumn column && ReferenceEquals(column.Range, range) ? column : null;
-
-    private static bool IsFixed(BoundExpression value, BoundRange range, BoundColumn column) =>
-        value.Type.Kind == column.Type.Kind && IsFixedAnyKind(value, range);
-
-    private static bool IsFixedAnyKind(BoundExpression value, BoundRange range) =>
-        value is BoundConstant or BoundParameter
-        || (!Conditions.IsVolatile(value) && !Conditions.HasSubquery(value) && !ExpressionRewriter.Any(value, n => n is BoundColumn c && ReferenceEquals(c.Range, range)));
 
     private Access IndexAccess(
         BoundTableSource table, TableIndex index, List<ColumnTerm> terms, IReadOnlyList<BoundExpression> conditions, OrderWish? wish, double rows, double passing)
@@ -253,60 +194,6 @@ public sealed partial class Planner
         return new IndexRange(equal, null, null, lower, upper);
     }
 
-    /// <summary>
-    /// True when an index gives the wished order, forwards or in reverse. Parts that an equality fixes may be passed over. In an
-    /// index NULL is lowest; a column that is never NULL fits both ways.
-    /// </summary>
-    private static bool MatchesOrder(BoundTableSource table, TableIndex index, int fixedParts, OrderWish wish, List<ColumnTerm> terms, out bool reverse)
-    {
-        reverse = false;
-        bool isSet = false;
-        int part = 0;
-
-        // a unique key settles the order of its own table's columns, not of those that are joined to it
-        bool areAllOwn = wish.Keys.All(key => OwnColumn(key.Expression, table.Range) is not null);
-        foreach (BoundSortKey key in wish.Keys)
-        {
-            if (OwnColumn(key.Expression, table.Range) is not { } column)
-            {
-                return false;
-            }
-
-            if (FindEqual(terms, column.Column) >= 0)
-            {
-                continue;
-            }
-
-            while (part < index.Parts.Count && index.Parts[part].Ordinal != column.Column && (part < fixedParts || FindEqual(terms, index.Parts[part].Ordinal) >= 0))
-            {
-                part++;
-            }
-
-            if (part >= index.Parts.Count)
-            {
-                return areAllOwn && isSet && index.IsUnique && index.Parts.All(p => !table.Table.Columns[p.Ordinal].IsNullable);
-            }
-
-            if (index.Parts[part].Ordinal != column.Column)
-            {
-                return false;
-            }
-
-            bool isReverse = index.Parts[part].Descending != key.Descending;
-            bool nullsFit = !table.Table.Columns[column.Column].IsNullable || key.NullsFirst != key.Descending;
-            if (!nullsFit || (isSet && isReverse != reverse))
-            {
-                return false;
-            }
-
-            reverse = isReverse;
-            isSet = true;
-            part++;
-        }
-
-        return true;
-    }
-
     /// <summary>The scan node of a table unit, decoding what is still read.</summary>
     private Built BuildScan(Unit unit, Access access)
     {
@@ -352,28 +239,13 @@ public sealed partial class Planner
         return conditions.Count(guards.Contains);
     }
 
-    private PlanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)
+    private TableScanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)
     {
         var empty = new Layout(0);
-        if (access.Index is null)
-        {
-            return new FullScanNode(table.Table, table.Range.Alias, ordinals, filter);
-        }
-
-        BoundExpression[] equal = access.Range.Equal.Select(e => Translate(e, empty)).ToArray();
-        if (access.IsPoint)
-        {
-            return new PointGetNode(table.Table, table.Range.Alias, access.Index, equal, ordinals, filter);
-        }
-
-        var range = new IndexRange(
-            equal,
-            access.Range.In?.Select(e => Translate(e, empty)).ToArray(),
-            access.Range.InArray is null ? null : Translate(access.Range.InArray, empty),
-            Bound(access.Range.Lower, empty),
-            Bound(access.Range.Upper, empty));
-        return new IndexScanNode(table.Table, table.Range.Alias, access.Index, range, access.IsDescending, ordinals, filter);
+        IndexRange range = access.Range.Map(e => Translate(e, empty));
+        TableScanNode scan = access.Index is null ? new FullScanNode(table.Table, table.Range.Alias, ordinals, filter)
+            : access.IsPoint ? new PointGetNode(table.Table, table.Range.Alias, access.Index, range.Equal, ordinals, filter)
+            : new IndexScanNode(table.Table, table.Range.Alias, access.Index, range, access.IsDescending, ordinals, filter);
+        return access.Lookup is null ? scan : scan with { Lookup = access.Lookup.Map(e => Translate(e, empty)) };
     }
-
-    private ScanBound? Bound(ScanBound? bound, Layout empty) => bound is null ? null : bound with { Value = Translate(bound.Value, empty), Further = [.. bound.Further.Select(e => Translate(e, empty))] };
 }

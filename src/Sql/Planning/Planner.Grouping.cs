@@ -123,40 +123,29 @@ public sealed partial class Planner
         });
 
     /// <summary>
-    /// SELECT min(a) FROM t: the first row of an index that is not NULL there. Only when the table's conditions leave the order to that index.
+    /// SELECT min(a), max(b) FROM t: for each call, the first row of an index that is not NULL there. A single call may have conditions,
+    /// if they leave the order to that index.
     /// </summary>
     private FromPlan? MinMaxInput(BoundSelect select, List<BoundTarget> targets)
     {
-        if (!select.IsGrouped || select.GroupBy.Count > 0 || select.OuterAggregates.Count > 0 || select.Having is not null || select.From is not BoundTableSource table || targets.Count != 1
-            || targets[0].Expression is not BoundAggregate { Function.Name: "min" or "max", Filter: null, Arguments: [BoundColumn column] } call)
+        if (select is not { IsGrouped: true, GroupBy: [], OuterAggregates: [], Having: null, From: BoundTableSource table }
+            || ExtremeKeys.Of(table, targets.ConvertAll(target => target.Expression), select.Where) is not { } keys)
         {
             return null;
         }
 
-        var key = new BoundSortKey(column, call.Function.Name == "max", call.Function.Name != "max");
-        BoundExpression notNull = new BoundIsNull(column, true);
-        bool isNullable = table.Table.Columns[column.Column].IsNullable;
-        List<BoundExpression> conditions = [.. select.Where is null ? Array.Empty<BoundExpression>() : [select.Where], .. isNullable ? [notNull] : Array.Empty<BoundExpression>()];
-        if ((select.Where is not null && Conditions.HasSubquery(select.Where)) || (table.Policy is not null && Conditions.HasSubquery(table.Policy)))
+        keys.ForEach(key => CountColumns(key.Expression));
+        List<FromPlan> ends =
+            keys.ConvertAll(key => PlanFrom(table, ExtremeKeys.ConditionsOf(table, key, select.Where), new OrderWish([key], 1)));
+        if (!ends.TrueForAll(end => end.IsOrdered))
         {
-            return null;
-        }
-
-        bool fits = table.Table.Indexes.Any(i => i.IsUsable && i.Parts.Any(p => p.Ordinal == column.Column));
-        if (!fits)
-        {
-            return null;
-        }
-
-        CountColumns(notNull);
-        FromPlan plan = PlanFrom(table, conditions, new OrderWish([key], 1));
-        if (!plan.IsOrdered)
-        {
-            return plan;
+            return ends.Count == 1 ? ends[0] : null;
         }
 
         var one = new BoundConstant(Datum.Int(1), SqlType.Int8);
-        return plan with { Built = plan.Built with { Node = new LimitNode(plan.Built.Node, one, null) { Estimate = new PlanEstimate(1, plan.Cost) } }, Rows = 1 };
+        List<PlanNode> rows = ends.ConvertAll<PlanNode>(end => new LimitNode(end.Built.Node, one, null) { Estimate = new(1, end.Cost) });
+        PlanNode node = rows is [var only] ? only : new AppendNode(rows) { Estimate = new(rows.Count, ends.Sum(end => end.Cost)) };
+        return ends[0] with { Built = ends[0].Built with { Node = node }, Rows = rows.Count };
     }
 
     private Built PlanWindows(List<BoundTarget> targets, Built input)
@@ -188,7 +177,8 @@ public sealed partial class Planner
 
     private Built PlanWindow(BoundWindow window, List<BoundWindowCall> group, Built input)
     {
-        input = ExpandSets([.. window.PartitionBy, .. window.OrderBy.Select(key => key.Expression)], input);
+        BoundExpression[] keys = [.. window.PartitionBy, .. window.OrderBy.Select(key => key.Expression)];
+        input = AddColumns(ExpandSets(keys, input), keys.Where(key => Conditions.Bare(key) is not BoundColumn).Select(key => (key, key)));
         Layout layout = Layout.Join(input.Layout, new Layout(0));
         var calls = new List<WindowCall>();
         BoundSortKey[] order = window.OrderBy.Select(k => Translate(k, input.Layout)).ToArray();
@@ -207,10 +197,12 @@ public sealed partial class Planner
 
         BoundExpression[] partition = window.PartitionBy.Select(e => Translate(e, input.Layout)).ToArray();
         PlanEstimate below = input.Node.Estimate;
-        var node = new WindowNode(input.Node, partition, order, calls)
-        {
-            Estimate = new PlanEstimate(below.Rows, below.Cost + (below.Rows * (1 + (Math.Log2(Math.Max(2, below.Rows)) * 0.3)))),
-        };
+        PlanNode sorted = keys.Length == 0 ? input.Node
+            : new SortNode(input.Node, [.. partition.Select(key => new BoundSortKey(key, false, false)), .. order])
+            {
+                Estimate = below with { Cost = below.Cost + (below.Rows * Math.Log2(Math.Max(2, below.Rows)) * 0.3) },
+            };
+        var node = new WindowNode(sorted, partition, order, calls) { Estimate = below with { Cost = sorted.Estimate.Cost + below.Rows } };
         return new Built(node, layout);
     }
 

@@ -1,6 +1,7 @@
 using System.Numerics;
 using Picodata.Core;
 using Picodata.Sql.Plans;
+using static Picodata.Sql.IndexMatching;
 
 namespace Picodata.Sql;
 

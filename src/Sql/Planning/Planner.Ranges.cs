@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
+using static Picodata.Sql.IndexMatching;
 
 namespace Picodata.Sql;
 
@@ -59,6 +60,7 @@ public sealed partial class Planner
 
         Access access = ChooseAccess(unit.Table, [.. conditions, .. unit.Local], null);
         BoundExpression?[] values = [access.Range.Lower?.Value, access.Range.Upper?.Value, access.Range.InArray, .. access.Range.In ?? []];
+        values = [.. values, .. access.Lookup?.Operands ?? []];
         return values.Any(value => value is not null && Reads(value, _ => true)) ? access : null;
     }
 

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Plans;
+using static Picodata.Sql.IndexMatching;
 
 namespace Picodata.Sql;
 

@@ -60,7 +60,7 @@ internal sealed record Conjunct(BoundExpression Expression, long Mask, double Fi
 internal sealed record OrderWish(IReadOnlyList<BoundSortKey> Keys, double Limit);
 
 /// <summary>A way to read a table: an index or all rows, and which conditions it answers.</summary>
-internal sealed class Access
+internal sealed record Access
 {
     /// <summary>Null: all rows in the order of the primary key.</summary>
     public TableIndex? Index { get; init; }
@@ -68,6 +68,9 @@ internal sealed class Access
     public Plans.IndexRange Range { get; init; } = Plans.IndexRange.All;
 
     public bool IsDescending { get; init; }
+
+    /// <inheritdoc cref="Plans.TableScanNode.Lookup"/>
+    public Plans.RowLookup? Lookup { get; init; }
 
     /// <summary>At most one row by a whole unique key.</summary>
     public bool IsPoint { get; init; }

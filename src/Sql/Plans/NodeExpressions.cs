@@ -23,8 +23,7 @@ internal static class NodeExpressions
         NestedLoopJoinNode join => [join.Condition, .. join.Bindings.Select(binding => binding.Value)],
         IndexLookupJoinNode join => [.. join.Key, join.Condition],
         PointGetNode get => [.. get.Key, get.Filter],
-        IndexScanNode { Range: var range } scan =>
-            [.. range.Equal, .. range.In ?? [], range.InArray, .. Of(range.Lower), .. Of(range.Upper), scan.Filter],
+        IndexScanNode scan => [.. scan.Range.Operands, scan.Filter],
         FullScanNode scan => [scan.Filter],
         VirtualScanNode scan => [scan.Filter],
         InsertNode insert => [.. insert.Values, .. Of(insert.Conflict.Assignments), insert.Conflict.Where, .. OfWrite(insert)],
@@ -43,8 +42,6 @@ internal static class NodeExpressions
     private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundAssignment> all) => all.Select(assignment => assignment.Value);
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundCheck> checks) => checks.Select(check => check.Condition);
-
-    private static IEnumerable<BoundExpression?> Of(ScanBound? bound) => bound is null ? [] : [bound.Value, .. bound.Further];
 
     private static IEnumerable<BoundExpression?> Of(AggregateCall call) => [.. call.Arguments, call.Filter, .. Of(call.OrderBy)];
 

@@ -15,6 +15,9 @@ public sealed class NodeStatistics
     /// <summary>Rows that its filter or join condition dropped.</summary>
     public long Removed { get; internal set; }
 
+    /// <summary>Of a scan with a lookup: the loops in which it read only the lookup's candidates.</summary>
+    public long Lookups { get; internal set; }
+
     /// <summary>Of an exchange: bytes of the rows that the places have sent, also to themselves. Else 0.</summary>
     public long Bytes { get; internal set; }
 
@@ -40,6 +43,9 @@ public sealed class PlanStatistics
     public PlanStatistics(TimeProvider time) => Time = time;
 
     internal TimeProvider Time { get; }
+
+    /// <summary>The size of the execution's temporary file.</summary>
+    public long SpilledBytes { get; internal set; }
 
     /// <summary>What the node did; all zero when it never ran.</summary>
     public NodeStatistics Of(PlanNode node)

@@ -215,7 +215,7 @@ public sealed record WindowCall(
     ResolvedFunction? Function, ResolvedFunction? Aggregate, IReadOnlyList<BoundExpression> Arguments, BoundExpression? Filter, WindowFrame Frame, string Name, SqlType Type);
 
 /// <summary>
-/// Window calls that share PARTITION BY and ORDER BY. The node sorts its input by both. Rows are the input's columns, then
+/// Window calls that share PARTITION BY and ORDER BY. The input is sorted by both. Rows are the input's columns, then
 /// one for each call, in sorted order.
 /// </summary>
 public sealed record WindowNode(PlanNode Input, IReadOnlyList<BoundExpression> PartitionBy, IReadOnlyList<BoundSortKey> OrderBy, IReadOnlyList<WindowCall> Calls) : PlanNode

@@ -50,6 +50,11 @@ public abstract record TableScanNode(TableDef Table, string Alias, IReadOnlyList
     /// <summary>So many conditions at the beginning of the filter are of policies: no other may be looked at where they are not.</summary>
     public int Guards { get; init; }
 
+    /// <summary>
+    /// Narrows the scan when it finds few enough rows. The filter then has all conditions, also those of the scan's range.
+    /// </summary>
+    internal RowLookup? Lookup { get; init; }
+
     internal string Target => Alias == Table.Name || Alias.Length == 0 ? Table.Name : Table.Name + " " + Alias;
 }
 
@@ -92,6 +97,18 @@ public sealed record IndexRange(
 
     /// <summary>True when nothing limits the scan.</summary>
     public bool IsAll => Equal.Count == 0 && In is null && InArray is null && Lower is null && Upper is null;
+
+    internal IEnumerable<BoundExpression?> Operands =>
+        [.. Equal, .. In ?? [], InArray, Lower?.Value, .. Lower?.Further ?? [], Upper?.Value, .. Upper?.Further ?? []];
+
+    /// <summary>The same range with each expression changed.</summary>
+    internal IndexRange Map(Func<BoundExpression, BoundExpression> change)
+    {
+        return new([.. Equal.Select(change)], In?.Select(change).ToArray(), InArray is null ? null : change(InArray), Of(Lower), Of(Upper));
+
+        ScanBound? Of(ScanBound? bound) =>
+            bound is null ? null : bound with { Value = change(bound.Value), Further = [.. bound.Further.Select(change)] };
+    }
 }
 
 /// <summary>Rows of a part of an index, in its order or reversed.</summary>
@@ -103,7 +120,8 @@ public sealed record IndexScanNode(
     public override string Title => $"Index Scan {(Descending ? "Backward " : "")}using {Index.Name} on {Target}";
 
     /// <inheritdoc/>
-    public override IEnumerable<string> Details => Lines(("Index Cond", ScanText.Range(Table, Index, Range)), ("Filter", Filter));
+    public override IEnumerable<string> Details =>
+        Lines(("Index Cond", ScanText.Range(Table, Index, Range)), ("Index Lookup", Lookup?.Describe(Table)), ("Filter", Filter));
 }
 
 /// <summary>All rows of a table, in the order of its primary key.</summary>
@@ -111,10 +129,12 @@ public sealed record FullScanNode(TableDef Table, string Alias, IReadOnlyList<in
     : TableScanNode(Table, Alias, Ordinals, Filter)
 {
     /// <inheritdoc/>
-    public override string Title => $"Seq Scan on {Target}";
+    public override string Title => $"{Kind} on {Target}";
 
     /// <inheritdoc/>
-    public override IEnumerable<string> Details => Lines(("Filter", Filter));
+    public override IEnumerable<string> Details => Lines(("Index Lookup", Lookup?.Describe(Table)), ("Filter", Filter));
+
+    internal string Kind => Lookup is null ? "Seq Scan" : "Bitmap Heap Scan";
 }
 
 /// <summary>Rows of a computed relation (pg_catalog, information_schema). Columns <see cref="Ordinals"/> of it; filter over those.</summary>

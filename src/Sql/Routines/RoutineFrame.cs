@@ -160,9 +160,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
     {
         expressions ??= new Execution.ExecutionContext(null!, Session.Evaluation, new StatementMemory(calls.Memory.Limit));
         expressions.Parameters = parameters;
-        using RowSource rows = plan.Plan.Execute(expressions).Rows!;
-        rows.MoveNext();
-        return rows.Current[0];
+        return plan.Plan.Compute(expressions);
     }
 
     private void CheckVolatility(PlannedStatement planned)

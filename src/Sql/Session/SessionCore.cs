@@ -58,6 +58,7 @@ internal sealed class SessionCore
         }
 
         Evaluation.SetFeature(Deferred);
+        Evaluation.SetFeature(engine.Database.Scratch);
     }
 
     public SqlEngine Engine { get; }

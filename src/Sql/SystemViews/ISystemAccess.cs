@@ -167,6 +167,9 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>Of the instance.</summary>
     AdvisoryLocks AdvisoryLocks { get; }
 
+    /// <summary>Of the instance; null without a session.</summary>
+    Storage.SearchIndexes? SearchIndexes => null;
+
     /// <summary>The session's share of the memory for clients.</summary>
     Core.MemoryShare Memory => Core.MemoryShare.Free;
 

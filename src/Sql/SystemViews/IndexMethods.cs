@@ -1,6 +1,6 @@
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>PostgreSQL's access methods, which definitions of indexes name. Every index that is built is a tree.</summary>
+/// <summary>PostgreSQL's access methods, which definitions of indexes name.</summary>
 internal static class IndexMethods
 {
     /// <summary>Rows of pg_am.</summary>

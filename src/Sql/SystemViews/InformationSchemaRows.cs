@@ -24,13 +24,16 @@ internal static class InformationSchemaRows
     public static IEnumerable<Relation> TablesAndViews(SystemScan scan) =>
         scan.Catalog.Relations.Where(relation => relation is not SequenceDef && !scan.Catalog.IsOfOtherSession(relation.SchemaOid) && scan.Visible.Shows(relation)).OrderBy(relation => relation.Oid);
 
+    private static bool IsWanted(SystemScan scan, Relation relation) =>
+        scan.Wants("table_name", Datum.Text(relation.Name)) && scan.Wants("table_schema", Datum.Text(ClientView.SchemaOf(relation)));
+
     private static bool IsView(Relation relation) => relation.Kind == RelationKind.View;
 
     private static bool IsWritable(SystemScan scan, Relation relation) => Binder.WritableColumns(scan.Catalog, relation)?.Contains(true) == true;
 
     private static IEnumerable<Datum[]> Tables(SystemScan scan)
     {
-        foreach (Relation relation in TablesAndViews(scan))
+        foreach (Relation relation in TablesAndViews(scan).Where(relation => IsWanted(scan, relation)))
         {
             yield return scan.Row()
                 .Set("table_catalog", scan.Database)
@@ -45,7 +48,7 @@ internal static class InformationSchemaRows
 
     private static IEnumerable<Datum[]> Columns(SystemScan scan)
     {
-        foreach (Relation relation in TablesAndViews(scan))
+        foreach (Relation relation in TablesAndViews(scan).Where(relation => IsWanted(scan, relation)))
         {
             bool[]? writable = Binder.WritableColumns(scan.Catalog, relation);
             foreach (ColumnDef column in SystemScan.ColumnsOf(relation).Where(column => scan.Visible.Shows(relation, column.Ordinal + 1)))

@@ -22,15 +22,20 @@ internal static class RelationRows
 
     private static IEnumerable<Datum[]> Classes(SystemScan scan)
     {
-        foreach (VirtualTableDef table in scan.VirtualTables())
+        bool IsWanted(uint oid, string name) => scan.Wants("oid", Datum.Int(oid)) && scan.Wants("relname", Datum.Text(name));
+        foreach (VirtualTableDef table in scan.VirtualTables().Where(table => IsWanted(table.Oid, table.Name)))
         {
             yield return Class(scan, table).Set("relpages", 1).Set("reltuples", -1.0).Done();
         }
 
         foreach (TableDef table in scan.Tables())
         {
-            yield return TableClass(scan, table);
-            foreach (TableIndex index in ClientView.IndexesOf(table))
+            if (IsWanted(table.Oid, table.Name))
+            {
+                yield return TableClass(scan, table);
+            }
+
+            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => IsWanted(index.Oid, index.Name)))
             {
                 yield return IndexClass(scan, table, index);
             }
@@ -42,7 +47,7 @@ internal static class RelationRows
                 .Set("relhastriggers", scan.Catalog.StoredRoutines.TriggersOf(view.Oid).Length > 0).Done();
         }
 
-        foreach (SequenceDef sequence in scan.Sequences())
+        foreach (SequenceDef sequence in scan.Sequences().Where(sequence => IsWanted(sequence.Oid, sequence.Name)))
         {
             yield return Class(scan, sequence).Set("relpages", 1).Set("reltuples", 1.0).Done();
         }
@@ -101,7 +106,7 @@ internal static class RelationRows
     {
         foreach (Relation relation in scan.Catalog.Relations.Where(relation => relation is not SequenceDef sequence || !scan.NumbersHidden(sequence)).OrderBy(relation => relation.Oid))
         {
-            foreach (ColumnDef column in SystemScan.ColumnsOf(relation))
+            foreach (ColumnDef column in scan.Wants("attrelid", Datum.Int(relation.Oid)) ? SystemScan.ColumnsOf(relation) : [])
             {
                 yield return Attribute(scan, relation.Oid, column, SystemScan.NumberOf(relation, column), relation is TableDef);
             }
@@ -118,7 +123,7 @@ internal static class RelationRows
 
     private static IEnumerable<Datum[]> IndexAttributes(SystemScan scan, TableDef table)
     {
-        foreach (TableIndex index in ClientView.IndexesOf(table))
+        foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => scan.Wants("attrelid", Datum.Int(index.Oid))))
         {
             foreach ((int i, ColumnDef column) in IndexRows.ColumnsOf(table, index).Index())
             {

@@ -42,7 +42,9 @@ internal static class RelationSize
     }
 
     private static long OfIndex(ISystemAccess session, TableDef table, TableIndex index) =>
-        index.IsPrimary ? 0 : 16 * Math.Max(session.EstimateRows(table), 0);
+        !index.IsBuilt ? SearchKey.Of(table, index).Sum(key => session.SearchIndexes?.SizeOf(table.SpaceId, key.Identity) ?? 0)
+        : index.IsPrimary ? 0
+        : 16 * Math.Max(session.EstimateRows(table), 0);
 
     private static double AverageTuple(ISystemAccess session, TableDef table)
     {

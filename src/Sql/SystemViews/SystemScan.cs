@@ -23,6 +23,9 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public RowBuilder Row() => new(shape);
 
+    /// <summary>False when the query wants no row with this value in a column. Such rows need not be made.</summary>
+    public bool Wants(string column, Datum value) => context.MayPass?.Invoke(shape.Ordinal(column), value) != false;
+
     /// <summary>Tables of users and of the system, in order of their oids.</summary>
     public IEnumerable<TableDef> Tables() => Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid);
 

@@ -48,6 +48,8 @@ public sealed class TypeContext
     /// <summary>1 or more: shortest text that reads back; 0 or less: 15 (float4: 6) significant digits plus this number.</summary>
     public int ExtraFloatDigits { get; set; } = 1;
 
+    internal TrigramThresholds TrigramThresholds { get; set; } = TrigramThresholds.Default;
+
     /// <summary>Of all text on the connection. Codecs apply it to text inside of binary forms; their text forms are UTF-8.</summary>
     public ClientEncoding Encoding { get; set; } = ClientEncoding.Utf8;
 

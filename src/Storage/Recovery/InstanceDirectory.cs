@@ -127,7 +127,7 @@ internal sealed class InstanceDirectory
     private void Add(FileEntry entry, bool isJoining)
     {
         string path = System.IO.Path.Combine(Path, entry.Name);
-        if (entry.Name == ReceivedSnapshot.Part)
+        if (entry.Name == ReceivedSnapshot.Part || ScratchSpace.IsLeftover(entry.Name))
             leftovers.Add(path);
         if (entry.Name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal))
         {

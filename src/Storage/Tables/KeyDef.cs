@@ -232,6 +232,27 @@ internal sealed unsafe class KeyDef
         }
     }
 
+    /// <summary>The shortest tuple that compares as a row does. It is valid until the buffer's next use.</summary>
+    public ReadOnlySpan<byte> KeyRow(nint row, MsgPackWriter buffer)
+    {
+        if (HasPaths)
+        {
+            return RowArena.Span(row);
+        }
+
+        buffer.Clear();
+        if (LeadsRow)
+        {
+            WriteKey(RowArena.Data(row), buffer);
+        }
+        else
+        {
+            WriteSkeleton(RowArena.Data(row), buffer);
+        }
+
+        return buffer.WrittenSpan;
+    }
+
     /// <summary>
     /// Checks that a key is a MessagePack array of at most <see cref="Own"/> values of the parts' types; returns their number. An
     /// empty span is the empty key. Throws XX000: keys come from plans, not from users.

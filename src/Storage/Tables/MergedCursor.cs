@@ -119,6 +119,9 @@ internal sealed unsafe class MergedCursor : IndexCursor
         return 0;
     }
 
+    /// <summary>Ends the cursor as if it had gone over its whole range.</summary>
+    public void SkipAll() => state = State.Ended;
+
     /// <summary>The part of the index that the cursor has gone over; null when it was never moved.</summary>
     public ScannedRange? Scanned() => state == State.New
         ? null

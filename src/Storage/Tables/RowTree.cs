@@ -65,6 +65,12 @@ internal sealed unsafe partial class RowTree
 
     public long NodeCount { get; private set; }
 
+    /// <summary>The epoch in which a change would be made now. Read it under the same exclusion as a change.</summary>
+    public long WriteEpoch => versions.WriteEpoch;
+
+    /// <summary>These are told of each change of a table's primary tree. Replaced under the engine's lock.</summary>
+    public SearchIndex[] SearchIndexes { get; set; } = [];
+
     public nint Root
     {
         get => table.Roots[Slot < 0 ? 0 : Slot];
@@ -107,6 +113,9 @@ internal sealed unsafe partial class RowTree
         return at < node->Count && key.Compare(in probe, node->Hints[at], node->Row(at)) == 0 ? node->Row(at) : 0;
     }
 
+    public SearchIndex? FindSearchIndex(object identity) =>
+        Array.FindLast(SearchIndexes, index => index.Source.Identity.Equals(identity));
+
     public nint Find(in Probe probe) => Find(Root, Key, in probe);
 
     /// <summary>The row with the same full key as this one, 0 when there is none.</summary>
@@ -123,6 +132,7 @@ internal sealed unsafe partial class RowTree
             leaf->Count = 1;
             Root = (nint)leaf;
             Count = 1;
+            Note(0, row);
             return 0;
         }
 
@@ -137,6 +147,7 @@ internal sealed unsafe partial class RowTree
         MakeWritable(ref path);
         InsertAt(ref path, at, probe.Hint, row);
         Count++;
+        Note(0, row);
         return 0;
     }
 
@@ -154,6 +165,7 @@ internal sealed unsafe partial class RowTree
         Node* leaf = path.Leaf;
         nint old = leaf->Row(at);
         leaf->SetLeaf(at, probe.Hint, row);
+        Note(old, row);
         if (at == 0)
         {
             RefreshSeparators(ref path);
@@ -177,6 +189,7 @@ internal sealed unsafe partial class RowTree
         nint old = leaf->Row(at);
         leaf->RemoveLeaf(at);
         Count--;
+        Note(old, 0);
         if (leaf->Count == 0)
         {
             RemoveEmpty(ref path);
@@ -325,6 +338,14 @@ internal sealed unsafe partial class RowTree
         }
 
         return hint == ulong.MaxValue ? count : FirstAtLeast(hints, from + 1, count, hint + 1);
+    }
+
+    private void Note(nint before, nint after)
+    {
+        foreach (SearchIndex index in SearchIndexes)
+        {
+            index.Note(before, after, WriteEpoch);
+        }
     }
 
     private bool TryLocate(ref NodePath path, in Probe probe, out int at)

@@ -115,7 +115,7 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>Number of the running statement.</summary>
     internal int Statement { get; private set; } = 1;
 
-    private ReadView View => view!;
+    internal ReadView View => view!;
 
     private StatementVersions Versions => versions ??= new StatementVersions(this, engine.Arena);
 
@@ -409,7 +409,7 @@ public sealed unsafe partial class Transaction : IDisposable
         FreeRetiredNodes();
     }
 
-    private Space SpaceToRead(uint spaceId, out SpaceOverlay? overlay)
+    internal Space SpaceToRead(uint spaceId, out SpaceOverlay? overlay)
     {
         EnsureView();
         overlay = null;

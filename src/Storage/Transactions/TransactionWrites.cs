@@ -306,27 +306,8 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>A row in which only the primary key of another counts.</summary>
-    private nint Tombstone(Space space, nint row)
-    {
-        KeyDef primary = space.Primary!.Key;
-        if (primary.HasPaths)
-        {
-            return engine.Arena.AllocateRow(RowArena.Span(row));
-        }
-
-        scratch ??= new MsgPackWriter(64);
-        scratch.Clear();
-        if (primary.LeadsRow)
-        {
-            primary.WriteKey(RowArena.Data(row), scratch);
-        }
-        else
-        {
-            primary.WriteSkeleton(RowArena.Data(row), scratch);
-        }
-
-        return engine.Arena.AllocateRow(scratch.WrittenSpan);
-    }
+    private nint Tombstone(Space space, nint row) =>
+        engine.Arena.AllocateRow(space.Primary!.Key.KeyRow(row, scratch ??= new MsgPackWriter(64)));
 
     private ReadOnlySpan<byte> CopyOf(ReadOnlySpan<byte> tuple)
     {

@@ -408,6 +408,10 @@ internal sealed class SessionSettings
             case "pico_stmt_invalidation":
                 InvalidatesStatements = value == "on";
                 break;
+            case TrigramThresholds.OfSimilarity or TrigramThresholds.OfWord or TrigramThresholds.OfStrictWord:
+                double threshold = double.Parse(value, System.Globalization.CultureInfo.InvariantCulture);
+                Types.TrigramThresholds = Types.TrigramThresholds.With(name, threshold);
+                break;
             case "extra_float_digits":
                 Types.ExtraFloatDigits = int.Parse(value, System.Globalization.CultureInfo.InvariantCulture);
                 break;

@@ -84,6 +84,10 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new(MostPreparedTransactions, SystemParameterType.Unsigned, "0") { Max = 262143, Help = "Maximum number of prepared transactions (PREPARE TRANSACTION) at a time" },
         new("sql_statement_timeout", SystemParameterType.Double, "0") { Help = "Seconds after which a statement is cancelled; 0: never" },
         new("sql_statement_memory_max", SystemParameterType.Unsigned, "268435456") { Min = 1 << 20, Help = "Maximum memory of one statement, in bytes" },
+        new("sql_statement_disk_max", SystemParameterType.Unsigned, "17179869184")
+        {
+            Help = "Maximum size of one statement's temporary file, in bytes; 0: statements do not spill to disk",
+        },
         new("governor_auto_offline_timeout", SystemParameterType.Double, "30") { Help = "Seconds without a heartbeat after which an instance is marked Offline; a failover does not wait for that" },
         new("governor_raft_op_timeout", SystemParameterType.Double, "3") { WithoutEffect = OwnLimits },
         new("governor_common_rpc_timeout", SystemParameterType.Double, "7") { WithoutEffect = OwnLimits },

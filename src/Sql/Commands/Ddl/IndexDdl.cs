@@ -24,7 +24,8 @@ internal static class IndexDdl
         }
 
         RequireRightToCompute(context, table, definition);
-        IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
+        uint id = IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
+        SearchIndexDdl.Build(context, table.SpaceId, id, statement);
         PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
         context.Audit(CatalogKind.Index, "create", "created", name);
     }
@@ -40,8 +41,7 @@ internal static class IndexDdl
             return;
         }
 
-        bool callsFunctions = IndexExpressions.Bind(context.Catalog, table, definition).All
-            .Any(key => ExpressionRewriter.Any(key, node => node is BoundCall { Function.Definition.Stored: not null }));
+        bool callsFunctions = SearchKey.CallsStoredFunction(IndexExpressions.Bind(context.Catalog, table, definition));
         if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table, [-1]))
         {
             context.Gate.Require(AccessCommand.Alter, table);

@@ -42,14 +42,14 @@ internal static class IndexDefinitions
     public static string NameOf(string tableName, TableDef table, IndexDefinition definition, KeyClauses? clauses) =>
         string.Join('_', IndexColumnNames.Of(table, definition.Keys, clauses?.Include.Select(column => column.Name) ?? []).Prepend(tableName));
 
-    /// <summary>Makes the index; gives its id. One that is not unique and that no tree can hold is kept in the catalog alone.</summary>
+    /// <summary>Makes the index; gives its id. One that is not unique and that no tree can hold gets no row of <c>_index</c>.</summary>
     public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IndexDefinition definition, KeyClauses? clauses)
     {
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         string? obstacle = Obstacle(table, definition, expressions);
         if (obstacle is not null && !isUnique)
         {
-            return AddUnbuilt(context, table, definition with { UnbuiltName = name }, clauses, obstacle);
+            return AddUnbuilt(context, table, definition with { UnbuiltName = name }, clauses);
         }
 
         IndexItem[] columns = [.. definition.Keys.Where(key => key.Text is null).Select(key => new IndexItem(table.Columns[key.Ordinal].Name, null, key.Descending, NullsOrder.Default))];
@@ -150,7 +150,7 @@ internal static class IndexDefinitions
     }
 
     /// <summary>Why no tree can stand for the index; null when one can.</summary>
-    private static string? Obstacle(TableDef table, IndexDefinition definition, IndexExpressions expressions)
+    internal static string? Obstacle(TableDef table, IndexDefinition definition, IndexExpressions expressions)
     {
         if (!IndexMethods.IsServedByTree(definition.Method))
         {
@@ -163,13 +163,12 @@ internal static class IndexDefinitions
             : null;
     }
 
-    private static uint AddUnbuilt(DdlContext context, TableDef table, IndexDefinition definition, KeyClauses? clauses, string obstacle)
+    private static uint AddUnbuilt(DdlContext context, TableDef table, IndexDefinition definition, KeyClauses? clauses)
     {
         MemberVersions.Require(context.Transaction, ClusterFeature.UnbuiltIndexes);
         context.CheckFree(definition.UnbuiltName!);
         uint id = table.NextIndexId;
         IndexDdl.PutOptions(context, table, id, IndexDdl.OptionsOf(context, table.Columns, clauses, canDefer: false) with { Definition = definition });
-        context.Notice(SqlStates.SuccessfulCompletion, $"index \"{definition.UnbuiltName}\" is kept in the catalog, but is not built or used: {obstacle} here");
         return id;
     }
 }

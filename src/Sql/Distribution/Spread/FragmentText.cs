@@ -184,7 +184,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
     {
         switch (expression)
         {
-            case BoundCall { Function.Volatility: Volatility.Immutable, Operator: { } sign, Arguments.Count: 2 } call:
+            case BoundCall { Operator: { } sign, Arguments.Count: 2 } call
+                when call.Function.Volatility == Volatility.Immutable || TrigramFunctions.IsTest(sign):
                 return WriteAll(text, "(", $" {sign} ", ")", [.. call.Arguments]);
             case BoundCall { Function.Volatility: Volatility.Immutable, Operator: { } sign, Arguments.Count: 1 } call:
                 return WriteAll(text, $"({sign} ", "", ")", [.. call.Arguments]);

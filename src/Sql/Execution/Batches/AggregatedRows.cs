@@ -10,15 +10,15 @@ internal sealed class AggregatedRows(BatchAggregation shape, NodeStatistics? sta
     /// <summary>Threads may all meet the same groups. Beyond so many, tables of their own would multiply the memory.</summary>
     private const int MostGroupsApart = 1 << 16;
 
-    internal override bool RowsStay => true;
+    protected override bool MakesRows => true;
 
     protected override IEnumerable<Datum[]> Read(PreparedPipeline input, BatchRun run)
     {
         Batch room = run.OwnWorker().NewBatch();
-        GroupTable groups = run.DisposeAtEnd(new GroupTable(shape, run.Context));
+        GroupTable groups = run.DisposeAtEnd(new GroupTable(shape, run));
         if (shape.IsSorted)
         {
-            return ReadSorted(input.Open(), room, run.Context);
+            return ReadSorted(input.Open(), room, run);
         }
 
         MorselReaders? readers = shape.Traits.IsSerial ? null : input.OpenParallel();
@@ -33,9 +33,9 @@ internal sealed class AggregatedRows(BatchAggregation shape, NodeStatistics? sta
     }
 
     /// <summary>All groups but the last are complete. They are given out now and then, and the last one begins a new table.</summary>
-    private IEnumerable<Datum[]> ReadSorted(BatchSource source, Batch room, ExecutionContext statement)
+    private IEnumerable<Datum[]> ReadSorted(BatchSource source, Batch room, BatchRun run)
     {
-        var groups = new GroupTable(shape, statement);
+        var groups = new GroupTable(shape, run);
         try
         {
             for (bool isOver = false; !isOver;)
@@ -58,7 +58,7 @@ internal sealed class AggregatedRows(BatchAggregation shape, NodeStatistics? sta
                 if (!isOver)
                 {
                     using GroupTable given = groups;
-                    groups = new GroupTable(shape, statement);
+                    groups = new GroupTable(shape, run);
                     groups.Merge(given, given.Count - 1, 1, room);
                 }
             }
@@ -72,7 +72,7 @@ internal sealed class AggregatedRows(BatchAggregation shape, NodeStatistics? sta
     /// <summary>Each thread fills a table of its own, until that is large or no morsel is left. They are merged morsel by morsel, which keeps the order.</summary>
     private GroupTable ReadParallel(MorselReaders readers, GroupTable merged, Batch room, BatchRun run)
     {
-        GroupTable[] tables = [.. readers.All.Select(_ => run.DisposeAtEnd(new GroupTable(shape, run.Context)))];
+        GroupTable[] tables = [.. readers.All.Select(_ => run.DisposeAtEnd(new GroupTable(shape, run)))];
         List<Stretch>[] stretches = Array.ConvertAll(tables, _ => new List<Stretch>());
         Fill(0, MorselReaders.FirstAlone);
         if (!readers.IsDry)

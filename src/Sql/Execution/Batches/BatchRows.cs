@@ -9,28 +9,65 @@ internal abstract class BatchRows(int width, Pipeline pipeline, NodeStatistics? 
     private readonly BatchRun run = new(context);
     private PreparedPipeline? prepared;
     private IEnumerator<Datum[]>? rows;
+    private bool hasFirst;
+    private RowSource? rowForm;
+
+    /// <summary>Opens the node's row form, which takes over when the batches do not fit in memory.</summary>
+    public Func<ExecutionContext, RowSource>? OpenRowForm { get; set; }
+
+    /// <summary>True when the batch form gives each row as an array of its own.</summary>
+    protected virtual bool MakesRows => false;
+
+    internal sealed override bool RowsStay => rowForm?.RowsStay ?? MakesRows;
 
     public sealed override bool MoveNext()
     {
-        if (rows is null)
+        if (rows is not null || (rowForm is null && TryStart()))
         {
-            prepared ??= new PreparedPipeline(pipeline, run);
-            rows = Read(prepared, run).GetEnumerator();
+            bool isNext = run.CanStartOver ? hasFirst : rows!.MoveNext();
+            (Row, run.CanStartOver) = (isNext ? rows!.Current : Row, false);
+            statistics?.Threads = Math.Max(statistics.Threads, prepared!.Threads);
+            return isNext;
         }
 
-        bool isThere = rows.MoveNext();
-        Row = isThere ? rows.Current : Row;
-        statistics?.Threads = Math.Max(statistics.Threads, prepared!.Threads);
+        bool isThere = rowForm!.MoveNext();
+        Row = rowForm.Row;
         return isThere;
     }
 
     public sealed override void Dispose()
     {
-        Rescan();
+        EndReading();
         run.Dispose();
+        rowForm?.Dispose();
     }
 
     internal sealed override void Rescan()
+    {
+        EndReading();
+        rowForm?.Rescan();
+    }
+
+    /// <summary>Computes the first row, or else opens the row form.</summary>
+    private bool TryStart()
+    {
+        try
+        {
+            run.CanStartOver = true;
+            prepared ??= new PreparedPipeline(pipeline, run);
+            rows = Read(prepared, run).GetEnumerator();
+            hasFirst = rows.MoveNext();
+            return true;
+        }
+        catch (BatchOverflowException)
+        {
+            Dispose();
+            (prepared, rowForm) = (null, OpenRowForm!(context));
+            return false;
+        }
+    }
+
+    private void EndReading()
     {
         rows?.Dispose();
         rows = null;

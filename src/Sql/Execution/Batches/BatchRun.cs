@@ -38,7 +38,10 @@ internal sealed class BatchRun(ExecutionContext context) : IDisposable
     public ExecutionContext Context => context;
 
     /// <summary>Holds hash tables, which outlive a rescan.</summary>
-    public MemoryAccount Tables { get; } = new(context.Memory);
+    public MemoryAccount Tables => field ??= new BatchAccount(this);
+
+    /// <summary>True until the first row is given out. The node can still begin again in its row form.</summary>
+    public bool CanStartOver { get; set; } = true;
 
     public Dictionary<BatchInput, List<Datum[]>> KeptRows { get; } = [];
 

@@ -24,14 +24,14 @@ internal sealed class GroupTable : IDisposable
     private readonly KeyTable keys;
     private readonly BatchAggregate[] states;
     private readonly StatementMemory memory;
-    private long charged;
+    private readonly MemoryAccount account;
 
-    public GroupTable(BatchAggregation shape, ExecutionContext context)
+    public GroupTable(BatchAggregation shape, BatchRun run)
     {
         this.shape = shape;
-        memory = context.Memory;
+        (memory, account) = (run.Context.Memory, new BatchAccount(run));
         keys = new KeyTable(shape.Keys);
-        states = Array.ConvertAll(shape.Calls, call => call.NewState(context.Evaluation));
+        states = Array.ConvertAll(shape.Calls, call => call.NewState(run.Context.Evaluation));
         Reserve();
     }
 
@@ -97,11 +97,7 @@ internal sealed class GroupTable : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        memory.Release(charged);
-        charged = 0;
-    }
+    public void Dispose() => account.ReleaseAll();
 
     private static Span<int> Narrow(scoped ref Batch batch, RowMask rows, Span<int> groups, Span<int> room)
     {
@@ -134,7 +130,7 @@ internal sealed class GroupTable : IDisposable
 
     private void Reserve()
     {
-        long more = keys.Bytes - charged;
+        long more = keys.Bytes - account.Charged;
         foreach (BatchAggregate state in states)
         {
             state.Reserve(Count);
@@ -144,8 +140,7 @@ internal sealed class GroupTable : IDisposable
         // the tables of all threads count in the statement's memory
         lock (memory)
         {
-            charged += more;
-            memory.Charge(more);
+            account.Charge(more);
         }
     }
 }

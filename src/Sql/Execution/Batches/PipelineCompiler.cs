@@ -88,6 +88,7 @@ internal sealed class PipelineCompiler(
     /// <summary>A loop reads its right side only as far as it needs. So that is read at once only where it is a table, and cannot fail.</summary>
     private Pipeline? Make(PlanNode node) => node switch
     {
+        TableScanNode { Lookup: not null } => null,
         FullScanNode { Table.PrimaryIndex: not null } scan => Scan(scan, context => context.OpenCursor(scan.Table.SpaceId, 0, KeyRange.All, false)),
         IndexScanNode { Range: { In: null, InArray: null } } scan => IndexScan(scan),
         FilterNode filter => Filtered(Input(filter.Input), filter.Condition, filter),

@@ -10,7 +10,7 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
 {
     private const int BytesWhileSorting = 40;
 
-    private readonly MemoryAccount held = new(worker.Context.Memory), sorting = new(worker.Context.Memory);
+    private readonly MemoryAccount held = new BatchAccount(worker.Run), sorting = new BatchAccount(worker.Run);
     private readonly Batch batch = worker.NewBatch();
     private readonly int[] places = new int[Batch.Size];
     private List<long>[] references = Array.ConvertAll(inputs, _ => new List<long>());
@@ -150,7 +150,7 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
 
         var comparer = new SortOrder([new SortKeyShape(new SlotEvaluator(0), key.Descending, key.NullsFirst)]);
         SortEntry[] sorted = [.. entries];
-        CancellableSort.Sort(sorted, comparer, worker.Context);
+        KeySort.Sort(sorted, comparer, worker.Context);
         ulong number = 0;
         for (int i = 0; i < sorted.Length; i++)
         {

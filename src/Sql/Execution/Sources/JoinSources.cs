@@ -29,7 +29,8 @@ internal sealed class JoinTable(Evaluator[] keys, bool bitsKey, bool keepAll, Ex
     /// <summary>True when there is no right row at all.</summary>
     public bool IsEmpty { get; private set; } = true;
 
-    public void Build(RowSource right)
+    /// <summary>Returns false when it has stopped before the input's end, because the statement's memory is short.</summary>
+    public bool TryBuild(RowSource right)
     {
         while (right.MoveNext())
         {
@@ -49,7 +50,14 @@ internal sealed class JoinTable(Evaluator[] keys, bool bitsKey, bool keepAll, Ex
             {
                 Link(Rows.Count - 1);
             }
+
+            if (SpillFile.IsNeeded(context, kept.Bytes))
+            {
+                return false;
+            }
         }
+
+        return true;
     }
 
     private void Link(int row)
@@ -160,6 +168,8 @@ internal sealed class HashJoinSource : RowSource
     private bool leftMatched;
     private bool[] rightMatched = [];
     private int unmatched = -1;
+    private SpilledJoin? spilled;
+    private IEnumerator<SortEntry>? spilledRows;
 
     public HashJoinSource(HashJoinShape shape, RowSource left, RowSource right, ExecutionContext context)
         : base(shape.GivesLeftOnly ? shape.LeftWidth : shape.LeftWidth + shape.RightWidth)
@@ -170,10 +180,6 @@ internal sealed class HashJoinSource : RowSource
         this.context = context;
         table = new JoinTable(shape.RightKeys, shape.BitsKey, shape.KeepsRight, context);
         pair = new Datum[shape.LeftWidth + shape.RightWidth];
-        if (shape.ScanKey is { } key && left is IndexScanSource scan)
-        {
-            scan.Partners = (key, table);
-        }
     }
 
     internal override bool RowsStay => shape.GivesLeftOnly && left.RowsStay;
@@ -182,12 +188,26 @@ internal sealed class HashJoinSource : RowSource
     {
         if (!built)
         {
-            table.Build(right);
-            rightMatched = shape.KeepsRight ? new bool[table.Rows.Count] : [];
+            Build();
             built = true;
         }
 
-        return shape.GivesLeftOnly ? NextLeftOnly() : NextPair();
+        if (spilledRows is null)
+        {
+            return shape.GivesLeftOnly ? NextLeftOnly() : NextPair();
+        }
+
+        bool isThere = spilledRows.MoveNext();
+        Row = isThere ? spilledRows.Current.Row : Row;
+        return isThere;
+    }
+
+    private void Build()
+    {
+        bool fits = table.TryBuild(right);
+        (left as IndexScanSource)?.Partners = fits && shape.ScanKey is { } key ? (key, table) : null;
+        rightMatched = fits && shape.KeepsRight ? new bool[table.Rows.Count] : [];
+        spilledRows = fits ? null : (spilled = new SpilledJoin(shape, context)).Run(table, left, right);
     }
 
     private bool NextLeftOnly()
@@ -307,12 +327,14 @@ internal sealed class HashJoinSource : RowSource
         inLeft = false;
         candidate = -1;
         unmatched = -1;
-        if (shape.RightIsFixed)
+        if (shape.RightIsFixed && spilled is null)
         {
             Array.Clear(rightMatched);
         }
         else
         {
+            spilled?.Dispose();
+            spilled = null;
             table.Clear();
             right.Rescan();
             built = false;
@@ -322,6 +344,7 @@ internal sealed class HashJoinSource : RowSource
     public override void Dispose()
     {
         table.Clear();
+        spilled?.Dispose();
         left.Dispose();
         right.Dispose();
     }

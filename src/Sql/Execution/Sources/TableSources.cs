@@ -156,6 +156,9 @@ internal sealed class IndexScanSource : RowSource
     /// <summary>Set by a hash join above: a tuple whose key is not in its table is passed over without decoding the rest.</summary>
     public (RowDecoder Key, JoinTable Table)? Partners { get; set; }
 
+    /// <summary>Null unless the scan has a lookup.</summary>
+    public NarrowedScan? Narrowed { get; init; }
+
     private bool HasPartner(ReadOnlySpan<byte> tuple)
     {
         if (Partners is not var (key, table))
@@ -172,6 +175,12 @@ internal sealed class IndexScanSource : RowSource
         if (done)
         {
             return false;
+        }
+
+        if (ranges is null && (cursor = Narrowed?.TryOpen(context)) is not null)
+        {
+            statistics?.Lookups += 1;
+            return done = true;
         }
 
         KeyRange next = KeyRange.All;
@@ -230,9 +239,13 @@ internal sealed class VirtualScanSource : RowSource
         Row = new Datum[ordinals.Length];
     }
 
+    public ColumnTests? Tests { get; init; }
+
     public override bool MoveNext()
     {
-        rows ??= table.Rows(context.Virtual ?? throw new InvalidOperationException("the session gave no context for computed relations")).GetEnumerator();
+        VirtualScanContext scan = context.Virtual
+            ?? throw new InvalidOperationException("the session gave no context for computed relations");
+        rows ??= table.Rows(Tests is null ? scan : scan with { MayPass = Tests.For(context) }).GetEnumerator();
         while (rows.MoveNext())
         {
             context.CheckCancelled();

@@ -21,47 +21,41 @@ internal sealed record WindowCallShape(ResolvedFunction? Function, ResolvedFunct
 /// </summary>
 internal sealed class WindowPartition : IWindowRows
 {
-    private readonly SortEntry[] rows;
-    private readonly int first;
+    private readonly PagedRows rows;
+    private readonly int firstArgument;
     private readonly WindowCallShape call;
     private readonly SortKeyShape[] order;
     private readonly ExecutionContext context;
     private readonly Peers peers;
-    private readonly Datum[][] arguments;
+    private readonly Datum[] arguments;
     private readonly Datum startOffset;
     private readonly Datum endOffset;
-    private readonly List<int> rangeStarts = [], rangeEnds = [];
+    private (int Rows, int Bound) rangeStart, rangeEnd;
 
     /// <summary>Peer groups of a partition: for each row the number of its group; for each group its first row, with an end mark.</summary>
-    internal sealed record Peers(int[] GroupOf, int[] Starts);
+    internal sealed record Peers(List<int> GroupOf, List<int> Starts);
 
-    public WindowPartition(SortEntry[] rows, int first, Peers peers, WindowCallShape call, SortKeyShape[] order, ExecutionContext context)
+    /// <param name="rows">The input's rows, each followed by <see cref="WindowShape.Kept"/>.</param>
+    /// <param name="firstArgument">The slot of the call's first argument in these rows.</param>
+    public WindowPartition(
+        PagedRows rows, int firstArgument, Peers peers, WindowCallShape call, SortKeyShape[] order, ExecutionContext context)
     {
         this.rows = rows;
-        this.first = first;
+        this.firstArgument = firstArgument;
         this.peers = peers;
         this.call = call;
         this.order = order;
         this.context = context;
-        arguments = new Datum[call.Arguments.Length][];
-        for (int i = 0; i < arguments.Length; i++)
-        {
-            arguments[i] = new Datum[Count];
-            for (int row = 0; row < Count; row++)
-            {
-                arguments[i][row] = call.Arguments[i].Evaluate(Row(row), context);
-            }
-        }
-
+        arguments = call.Aggregate is null ? [] : new Datum[call.Arguments.Length];
         startOffset = Offset(call.Frame.StartOffset, "starting");
         endOffset = Offset(call.Frame.EndOffset, "ending");
     }
 
-    public int Count => peers.GroupOf.Length;
+    public int Count => peers.GroupOf.Count;
 
-    public Datum[] Row(int row) => rows[first + row].Row;
+    public Datum[] Row(int row) => rows[row].ToArray();
 
-    public Datum Argument(int row, int index) => arguments[index][row];
+    public Datum Argument(int row, int index) => rows[row][firstArgument + index];
 
     public int PeerStart(int row) => peers.Starts[peers.GroupOf[row]];
 
@@ -114,7 +108,7 @@ internal sealed class WindowPartition : IWindowRows
             return Datum.Null;
         }
 
-        Datum value = offset.Evaluate(rows[first].Row, context);
+        Datum value = offset.Evaluate(Row(0), context);
         if (value.IsNull)
         {
             throw new DbException(SqlStates.NullValueNotAllowed, $"frame {which} offset must not be null");
@@ -147,13 +141,13 @@ internal sealed class WindowPartition : IWindowRows
     /// </summary>
     private int RangeBound(int row, FrameBoundKind kind, in Datum offset, bool isStart)
     {
-        List<int> bounds = isStart ? rangeStarts : rangeEnds;
-        while (bounds.Count <= row)
+        ref (int Rows, int Bound) known = ref isStart ? ref rangeStart : ref rangeEnd;
+        for (; known.Rows <= row; known.Rows++)
         {
-            bounds.Add(Math.Max(bounds.Count == 0 ? 0 : bounds[^1], ValueAway(bounds.Count, kind, offset, isStart)));
+            Advance(known.Rows, ref known.Bound, kind, offset, isStart);
         }
 
-        return bounds[row];
+        return known.Bound;
     }
 
     private int RowsAway(int row, FrameBoundKind kind, long distance)
@@ -164,42 +158,31 @@ internal sealed class WindowPartition : IWindowRows
 
     private int GroupsAway(int row, FrameBoundKind kind, long distance, bool isStart)
     {
-        int groups = peers.Starts.Length - 1;
+        int groups = peers.Starts.Count - 1;
         long bounded = Math.Min(distance, groups + 1L);
         long group = kind == FrameBoundKind.Preceding ? peers.GroupOf[row] - bounded : peers.GroupOf[row] + bounded;
         long mark = isStart ? group : group + 1;
-        return mark < 0 ? 0 : mark > groups ? Count : peers.Starts[mark];
+        return mark < 0 ? 0 : mark > groups ? Count : peers.Starts[(int)mark];
     }
 
-    /// <summary>RANGE with an offset: first row within the distance, or first row behind it, by the one sort key.</summary>
-    private int ValueAway(int row, FrameBoundKind kind, in Datum offset, bool isStart)
+    /// <summary>RANGE with an offset: moves a bound on to the first row within the distance, or to the first row behind it.</summary>
+    private void Advance(int row, ref int bound, FrameBoundKind kind, in Datum offset, bool isStart)
     {
-        Datum key = rows[first + row].Keys[^1];
+        Datum key = rows[row][^1];
         if (key.IsNull)
         {
-            return isStart ? PeerStart(row) : PeerEnd(row);
+            bound = Math.Max(bound, isStart ? PeerStart(row) : PeerEnd(row));
+            return;
         }
 
         bool up = (kind == FrameBoundKind.Following) != order[0].Descending;
         ResolvedFunction function = (up ? call.Frame.Add : call.Frame.Subtract)
             ?? throw new DbException(SqlStates.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for this column type");
         Datum limit = Moved(function, key, offset, up, isLeast: isStart != order[0].Descending);
-        int low = 0;
-        int high = Count;
-        while (low < high)
+        for (; bound < Count && IsBefore(rows[bound][^1], limit, isStart); bound++)
         {
-            int middle = (low + high) / 2;
-            if (IsBefore(rows[first + middle].Keys[^1], limit, isStart))
-            {
-                low = middle + 1;
-            }
-            else
-            {
-                high = middle;
-            }
+            context.CheckCancelled();
         }
-
-        return low;
     }
 
     /// <summary>The key moved by an offset. Integers do not overflow, and times do not go round midnight.</summary>
@@ -244,38 +227,29 @@ internal sealed class WindowPartition : IWindowRows
         _ => false,
     };
 
-    /// <summary>Results of the call for all rows.</summary>
-    public Datum[] Compute()
-    {
-        var results = new Datum[Count];
-        if (call.Aggregate is not null)
-        {
-            ComputeAggregate(results);
-            return results;
-        }
+    /// <summary>The call's result for each row in turn.</summary>
+    public IEnumerable<Datum> Compute() => call.Aggregate is null ? ComputeFunction(call.Function!.Window!)
+        : call.Frame is { IsRunning: false, Exclusion: FrameExclusion.None }
+            && call.Aggregate.NewState(context.Evaluation).Sliding() is { } sliding
+            ? Slide(sliding)
+            : ComputeAggregate();
 
-        WindowBody body = call.Function!.Window!;
-        for (int row = 0; row < results.Length; row++)
+    private IEnumerable<Datum> ComputeFunction(WindowBody body)
+    {
+        for (int row = 0; row < Count; row++)
         {
             context.CheckCancelled();
-            results[row] = body(this, row);
+            yield return body(this, row);
         }
-
-        return results;
     }
 
-    private void ComputeAggregate(Datum[] results)
+    private IEnumerable<Datum> ComputeAggregate()
     {
-        if (!call.Frame.IsRunning && call.Frame.Exclusion == FrameExclusion.None && call.Aggregate!.NewState(context.Evaluation).Sliding() is { } sliding)
-        {
-            Slide(results, sliding);
-            return;
-        }
-
+        Datum result = Datum.Null;
         AggregateState? state = null;
         int from = 0;
         int to = 0;
-        for (int row = 0; row < results.Length; row++)
+        for (int row = 0; row < Count; row++)
         {
             context.CheckCancelled();
             int start = FrameStart(row);
@@ -283,7 +257,7 @@ internal sealed class WindowPartition : IWindowRows
             bool same = row > 0 && start == from && end == to && call.Frame.Exclusion == FrameExclusion.None;
             if (same)
             {
-                results[row] = results[row - 1];
+                yield return result;
                 continue;
             }
 
@@ -303,15 +277,15 @@ internal sealed class WindowPartition : IWindowRows
 
             from = start;
             to = end;
-            results[row] = state.Finish();
+            yield return result = state.Finish();
         }
     }
 
     /// <summary>Bounds of frames never go back from row to row: each row comes into the frame once, and leaves it once.</summary>
-    private void Slide(Datum[] results, SlidingState state)
+    private IEnumerable<Datum> Slide(SlidingState state)
     {
         int from = 0, to = 0;
-        for (int row = 0; row < results.Length; row++)
+        for (int row = 0; row < Count; row++)
         {
             int start = FrameStart(row), end = Math.Max(start, FrameEnd(row));
             for (; to < end; to++)
@@ -330,7 +304,7 @@ internal sealed class WindowPartition : IWindowRows
                 }
             }
 
-            results[row] = state.Finish();
+            yield return state.Finish();
         }
     }
 
@@ -343,12 +317,7 @@ internal sealed class WindowPartition : IWindowRows
             return null;
         }
 
-        var values = new Datum[arguments.Length];
-        for (int i = 0; i < values.Length; i++)
-        {
-            values[i] = arguments[i][other];
-        }
-
-        return !call.Aggregate!.IsStrict || !RowEquality.HasNull(values) ? values : null;
+        rows[other].Slice(firstArgument, arguments.Length).CopyTo(arguments);
+        return !call.Aggregate!.IsStrict || !RowEquality.HasNull(arguments) ? arguments : null;
     }
 }

@@ -3,133 +3,133 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>What a window node is made of. Rows are sorted by partition keys, then by order keys.</summary>
-internal sealed record WindowShape(SortKeyShape[] PartitionBy, SortKeyShape[] OrderBy, WindowCallShape[] Calls)
+/// <summary>What a window node is made of. Its input is sorted by the partition keys, then by the order keys.</summary>
+internal sealed record WindowShape(Evaluator[] PartitionBy, SortKeyShape[] OrderBy, WindowCallShape[] Calls)
 {
-    public SortOrder Order { get; } = new([.. PartitionBy, .. OrderBy]);
+    public Evaluator[] Keys { get; } = [.. PartitionBy, .. OrderBy.Select(key => key.Value)];
+
+    /// <summary>The values that are kept behind each row: the arguments of all calls, then the key that a RANGE frame measures.</summary>
+    public Evaluator[] Kept { get; } =
+    [
+        .. Calls.SelectMany(call => call.Arguments),
+        .. Calls.Any(call => call.Frame.Mode == FrameMode.Range && (call.Frame.StartOffset ?? call.Frame.EndOffset) is not null)
+            ? OrderBy.Select(key => key.Value)
+            : [],
+    ];
 }
 
-/// <summary>Window calls: reads and sorts its whole input, then computes partition after partition.</summary>
+/// <summary>Computes window calls, one partition at a time.</summary>
 internal sealed class WindowSource(WindowShape shape, RowSource input, ExecutionContext context) : RowSource(input.Width + shape.Calls.Length)
 {
-    private readonly KeptRows kept = new(context);
-    private SortEntry[]? rows;
-    private int next;
-    private int partitionStart;
-    private int partitionEnd;
-    private Datum[][] results = [];
+    private const int BytesOfPeer = 8;
 
-    internal override bool RowsStay => true;
+    private readonly PagedRows rows = new(input.Width + shape.Kept.Length, context);
+    private readonly MemoryAccount account = new(context.Memory);
+    private readonly WindowPartition.Peers peers = new([], []);
+    private readonly IEnumerator<Datum>[] results = new IEnumerator<Datum>[shape.Calls.Length];
+    private readonly Datum[] keys = new Datum[shape.Keys.Length], kept = new Datum[input.Width + shape.Kept.Length];
+    private readonly Datum[] output = new Datum[input.Width + shape.Calls.Length];
+
+    /// <summary>True when the input stands on the first row of the next partition; null before the first row.</summary>
+    private bool? hasNext;
+    private int next;
 
     public override bool MoveNext()
     {
-        rows ??= Read();
-        if (next >= rows.Length)
+        if (next == rows.Count && !TryReadPartition())
         {
             return false;
         }
 
-        if (next >= partitionEnd)
-        {
-            Compute(rows, next);
-        }
-
-        var row = new Datum[Width];
-        rows[next].Row.AsSpan(0, input.Width).CopyTo(row);
+        rows[next++][..input.Width].CopyTo(output);
         for (int i = 0; i < results.Length; i++)
         {
-            row[input.Width + i] = results[i][next - partitionStart];
+            results[i].MoveNext();
+            output[input.Width + i] = results[i].Current;
         }
 
-        next++;
-        Row = row;
+        Row = output;
         return true;
-    }
-
-    private SortEntry[] Read()
-    {
-        var entries = new List<SortEntry>();
-        while (input.MoveNext())
-        {
-            context.CheckCancelled();
-            Datum[] row = KeptRows.Take(input);
-            Datum[] keys = shape.Order.KeysOf(row, context);
-            kept.Charge(StatementMemory.SizeOf(row) + 48 + ((keys.Length + (2 * shape.Calls.Length)) * 24));
-            entries.Add(new SortEntry(row, keys, entries.Count));
-        }
-
-        SortEntry[] array = [.. entries];
-        if (shape.PartitionBy.Length + shape.OrderBy.Length > 0)
-        {
-            CancellableSort.Sort(array, shape.Order, context);
-        }
-
-        return array;
-    }
-
-    private void Compute(SortEntry[] all, int start)
-    {
-        partitionStart = start;
-        partitionEnd = start + 1;
-        while (partitionEnd < all.Length && SameKeys(all[start].Keys, all[partitionEnd].Keys, 0, shape.PartitionBy.Length))
-        {
-            partitionEnd++;
-        }
-
-        WindowPartition.Peers peers = PeersOf(all);
-        results = Array.ConvertAll(shape.Calls, call => new WindowPartition(all, partitionStart, peers, call, shape.OrderBy, context).Compute());
-    }
-
-    private WindowPartition.Peers PeersOf(SortEntry[] all)
-    {
-        int count = partitionEnd - partitionStart;
-        var groupOf = new int[count];
-        var starts = new List<int> { 0 };
-        for (int i = 1; i < count; i++)
-        {
-            Datum[] before = all[partitionStart + i - 1].Keys;
-            if (!SameKeys(before, all[partitionStart + i].Keys, shape.PartitionBy.Length, before.Length))
-            {
-                starts.Add(i);
-            }
-
-            groupOf[i] = starts.Count - 1;
-        }
-
-        starts.Add(count);
-        return new WindowPartition.Peers(groupOf, [.. starts]);
-    }
-
-    private static bool SameKeys(Datum[] left, Datum[] right, int from, int to)
-    {
-        for (int i = from; i < to; i++)
-        {
-            if (!RowEquality.Same(left[i], right[i]))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    internal override void Rescan()
-    {
-        Forget();
-        input.Rescan();
-    }
-
-    private void Forget()
-    {
-        kept.Clear();
-        rows = null;
-        next = 0;
-        partitionEnd = 0;
     }
 
     public override void Dispose()
     {
-        Forget();
+        ForgetPartition();
         input.Dispose();
+    }
+
+    internal override void Rescan()
+    {
+        ForgetPartition();
+        hasNext = null;
+        input.Rescan();
+    }
+
+    private bool TryReadPartition()
+    {
+        ForgetPartition();
+        if (!(hasNext ??= input.MoveNext()))
+        {
+            return false;
+        }
+
+        for (int same = ReadKeys(); rows.Count == 0 || same >= shape.PartitionBy.Length; same = ReadKeys())
+        {
+            Keep(beginsGroup: rows.Count == 0 || same < keys.Length);
+            if ((hasNext = input.MoveNext()) is false)
+            {
+                break;
+            }
+        }
+
+        peers.Starts.Add(rows.Count);
+        for (int i = 0, argument = input.Width; i < results.Length; argument += shape.Calls[i++].Arguments.Length)
+        {
+            results[i] = new WindowPartition(rows, argument, peers, shape.Calls[i], shape.OrderBy, context).Compute().GetEnumerator();
+        }
+
+        return true;
+    }
+
+    /// <summary>Reads the keys of the input's row. Returns how many of the first ones are those of the row before.</summary>
+    private int ReadKeys()
+    {
+        context.CheckCancelled();
+        int same = 0;
+        for (int i = 0; i < keys.Length; i++)
+        {
+            Datum key = shape.Keys[i].Evaluate(input.Row, context);
+            same += same == i && RowEquality.Same(keys[i], key) ? 1 : 0;
+            keys[i] = key;
+        }
+
+        return same;
+    }
+
+    private void Keep(bool beginsGroup)
+    {
+        if (beginsGroup)
+        {
+            peers.Starts.Add(rows.Count);
+        }
+
+        peers.GroupOf.Add(peers.Starts.Count - 1);
+        account.Charge(beginsGroup ? BytesOfPeer : BytesOfPeer / 2);
+        input.Current.CopyTo(kept);
+        for (int i = 0; i < shape.Kept.Length; i++)
+        {
+            kept[input.Width + i] = shape.Kept[i].Evaluate(input.Row, context);
+        }
+
+        rows.Add(kept);
+    }
+
+    private void ForgetPartition()
+    {
+        rows.Clear();
+        peers.GroupOf.Clear();
+        peers.Starts.Clear();
+        account.ReleaseAll();
+        next = 0;
     }
 }

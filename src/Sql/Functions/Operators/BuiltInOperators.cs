@@ -22,6 +22,7 @@ internal static class BuiltInOperators
         PathFunctions.AddOperators(builder);
         RangeFunctions.AddOperators(builder, byName: false);
         JsonOperators.Add(builder);
+        TrigramFunctions.AddOperators(builder);
         return builder.Functions;
     }
 

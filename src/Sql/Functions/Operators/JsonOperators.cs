@@ -12,9 +12,9 @@ internal static class JsonOperators
         foreach (SqlType json in new[] { SqlType.Json, SqlType.Jsonb })
         {
             bool isBinary = json == SqlType.Jsonb;
-            builder.Binary("->", json, SqlType.Text, json, (a, b) => AsJson(a, Parse(a).Member(b.AsText), isBinary));
+            builder.Binary("->", json, SqlType.Text, json, (a, b) => AsJson(a, Member(a, b.AsText), isBinary));
             builder.Binary("->", json, SqlType.Int8, json, (a, b) => AsJson(a, Element(Parse(a), b.AsInt, isBinary), isBinary));
-            builder.Binary("->>", json, SqlType.Text, SqlType.Text, (a, b) => AsText(a, Parse(a).Member(b.AsText), isBinary));
+            builder.Binary("->>", json, SqlType.Text, SqlType.Text, (a, b) => AsText(a, Member(a, b.AsText), isBinary));
             builder.Binary("->>", json, SqlType.Int8, SqlType.Text, (a, b) => AsText(a, Element(Parse(a), b.AsInt, isBinary), isBinary));
             builder.Binary("#>", json, texts, json, (a, b) => AsJson(a, Follow(Parse(a), b.AsArray.Elements), isBinary));
             builder.Binary("#>>", json, texts, SqlType.Text, (a, b) => AsText(a, Follow(Parse(a), b.AsArray.Elements), isBinary));
@@ -26,8 +26,8 @@ internal static class JsonOperators
     private static void AddJsonb(FunctionBuilder builder, SqlType texts)
     {
         SqlType json = SqlType.Jsonb;
-        builder.Binary("@>", json, json, SqlType.Bool, (a, b) => Datum.Bool(Contains(Parse(a), Parse(b), true)));
-        builder.Binary("<@", json, json, SqlType.Bool, (a, b) => Datum.Bool(Contains(Parse(b), Parse(a), true)));
+        builder.Binary("@>", json, json, SqlType.Bool, (a, b) => Datum.Bool(Contains(Parse(a), b.As<JsonbValue>().Kept, true)));
+        builder.Binary("<@", json, json, SqlType.Bool, (a, b) => Datum.Bool(Contains(Parse(b), a.As<JsonbValue>().Kept, true)));
         builder.Binary("?", json, SqlType.Text, SqlType.Bool, (a, b) => Datum.Bool(HasKey(Parse(a), b.AsText)));
         builder.Binary("?|", json, texts, SqlType.Bool, (a, b) =>
         {
@@ -73,6 +73,10 @@ internal static class JsonOperators
 
     /// <summary>To jsonb a scalar is an array of one.</summary>
     private static JsonNode? Element(JsonNode node, long index, bool isBinary) => isBinary && !node.IsContainer && index is 0 or -1 ? node : node.Item(index);
+
+    private static JsonNode? Member(in Datum value, string key) => value.Kind == DatumKind.Custom
+        ? JsonText.FindMember(value.As<JsonbValue>().Text, key, JsonEscapes.Any)
+        : JsonText.FindMember(value.AsText, key, JsonEscapes.Characters);
 
     internal static JsonNode Parse(in Datum value) => value.Kind == DatumKind.Custom ? value.As<JsonbValue>().Parse() : JsonText.Parse(value.AsText);
 

@@ -29,7 +29,7 @@ internal static class PhysicalJson
     {
         PointGetNode get => ("Index Scan", [("Scan Direction", "Forward"), ("Index Name", get.Index.Name), .. Target(get.Table, get.Alias)]),
         IndexScanNode scan => ("Index Scan", [("Scan Direction", scan.Descending ? "Backward" : "Forward"), ("Index Name", scan.Index.Name), .. Target(scan.Table, scan.Alias)]),
-        FullScanNode scan => ("Seq Scan", Target(scan.Table, scan.Alias)),
+        FullScanNode scan => (scan.Kind, Target(scan.Table, scan.Alias)),
         VirtualScanNode scan => ("Seq Scan", Target(scan.Table, scan.Alias)),
         CteScanNode scan => ("CTE Scan", [("CTE Name", scan.Name)]),
         HashJoinNode join => ("Hash Join", [JoinType(join.Kind)]),

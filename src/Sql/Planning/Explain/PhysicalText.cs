@@ -39,6 +39,11 @@ internal static class PhysicalText
             lines.Add($"{below}Places: {node.Places}");
         }
 
+        if (node is TableScanNode { Lookup: not null } && statistics?.Of(node) is { Loops: > 0 } scan)
+        {
+            lines.Add($"{below}Index Lookups Used: {scan.Lookups}");
+        }
+
         if (statistics?.Of(node) is { Removed: > 0 } done)
         {
             lines.Add($"{below}Rows Removed by Filter: {done.Removed}");

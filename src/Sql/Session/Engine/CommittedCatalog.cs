@@ -53,6 +53,8 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
             // Other replicasets must have the same types before any statement is planned with them.
             database.NoteDefinitions();
             named.Follow(loaded);
+            database.SearchIndexes.Follow(
+                options.IsOffline ? [] : Core.RunningStatement.Apart(() => Execution.KeyTerms.Of(loaded.Catalog)));
             Volatile.Write(ref state, loaded);
             Volatile.Write(ref stateChanges, seen);
             return loaded;

@@ -21,6 +21,7 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     {
         SystemConfiguration config = committed.State.Config;
         StatementMemoryLimit = config.Integer("sql_statement_memory_max");
+        database.Scratch.Limit = config.Integer("sql_statement_disk_max");
         StatementTimeout = config.Seconds("sql_statement_timeout");
         options.ClusterRows?.Govern(
             "governor_auto_offline_timeout", config.Seconds("governor_auto_offline_timeout").TotalSeconds, standard: 30);

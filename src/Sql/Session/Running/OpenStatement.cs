@@ -44,7 +44,12 @@ internal sealed class OpenStatement(SessionTransaction transaction, ExecutionCon
 
     public void Dispose()
     {
-        ReleaseRows();
+        if (Rows is not null)
+        {
+            ReleaseRows();
+            context.End();
+        }
+
         if (isComplete)
         {
             (isComplete, Plan) = (false, null!);
@@ -56,5 +61,17 @@ internal sealed class OpenStatement(SessionTransaction transaction, ExecutionCon
     {
         Rows?.Dispose();
         Rows = null;
+    }
+
+    /// <summary>Guards the start of a statement: if that fails, nobody gets the statement, and its execution is ended here.</summary>
+    internal readonly struct Start(OpenStatement statement) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (statement.Plan is null)
+            {
+                statement.Context.End();
+            }
+        }
     }
 }

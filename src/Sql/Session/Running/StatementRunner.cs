@@ -277,6 +277,7 @@ internal sealed class StatementRunner(
             await threads.Reach;
         }
 
+        using var start = new OpenStatement.Start(open);
         ExecutionContext context = open.Context;
         while (true)
         {

@@ -59,6 +59,12 @@ internal sealed class TransactionUndo(
         portals.CloseAll(false);
         transaction.DropAtCommit.Clear();
         ReleaseLocksSince(0);
+        if (engine.Database.SearchIndexes.HasUncommitted)
+        {
+            // Loading the committed catalog keeps the indexes that it has.
+            _ = engine.State;
+            engine.Database.SearchIndexes.DropUncommitted(login.ProcessId);
+        }
     }
 
     /// <summary>Releases what the session holds besides storage's locks, from a <see cref="SessionTransaction.Stamp"/> on.</summary>

@@ -36,6 +36,8 @@ internal sealed class SystemAccess(
             ? -1
             : transaction.Storage.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
 
+    SearchIndexes ISystemAccess.SearchIndexes => engine.Database.SearchIndexes;
+
     AdvisoryLocks ISystemAccess.AdvisoryLocks => engine.AdvisoryLocks;
 
     string ISystemAccess.User => rights.Actor.Name;

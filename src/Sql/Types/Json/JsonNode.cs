@@ -20,14 +20,18 @@ public class JsonNode
     /// <summary>The value of a number, parsed at each call; 22003 when numeric cannot hold it.</summary>
     public Numeric Number => Numeric.Parse(Text);
 
+    /// <summary>True for a short integer whose text is its normal form.</summary>
+    internal bool IsPlainInteger => Kind == JsonKind.Number && Text.Length < 20 && Text.AsSpan(Text[0] == '-' ? 1 : 0) is var digits
+        && !digits.ContainsAnyExceptInRange('0', '9') && (digits[0] != '0' || Text.Length == 1);
+
     /// <summary>As json_typeof says it.</summary>
     public virtual string TypeName => Kind == JsonKind.Bool ? "boolean" : Kind.ToString().ToLowerInvariant();
 
     /// <summary>Elements of an array.</summary>
-    public List<JsonNode> Items { get; init; } = [];
+    public List<JsonNode> Items { get => field ??= []; init; }
 
     /// <summary>Members of an object in the order of the text, duplicates included.</summary>
-    public List<(string Key, JsonNode Value)> Members { get; init; } = [];
+    public List<(string Key, JsonNode Value)> Members { get => field ??= []; init; }
 
     /// <summary>Where the value stands in its source text.</summary>
     public Range Source { get; init; }
@@ -70,6 +74,11 @@ public class JsonNode
     /// <summary>jsonb's text: one blank after colon and comma, keys by length then bytes, last duplicate wins, numbers as numeric.</summary>
     public string ToNormalText()
     {
+        if (IsPlainInteger)
+        {
+            return Text;
+        }
+
         var text = new StringBuilder();
         AppendNormal(text, 0);
         return text.ToString();
@@ -93,7 +102,7 @@ public class JsonNode
                 text.Append(Bool ? "true" : "false");
                 break;
             case JsonKind.Number:
-                text.Append(Numeric.Parse(Text));
+                text.Append(IsPlainInteger ? Text : Numeric.Parse(Text).ToString());
                 break;
             case JsonKind.String:
                 JsonText.AppendQuoted(text, Text);
@@ -157,7 +166,9 @@ public class JsonNode
         Encoding.UTF8.GetByteCount(left) - Encoding.UTF8.GetByteCount(right) is not 0 and var order ? order : DatumComparer.CompareText(left, right);
 
     /// <summary>Equality of jsonb values: numbers by value, objects without regard to order and earlier duplicates.</summary>
-    public bool ValueEquals(JsonNode other) => Kind == other.Kind && ToNormalKey() == other.ToNormalKey();
+    public bool ValueEquals(JsonNode other) => Kind == other.Kind
+        && (Kind == JsonKind.String || (IsPlainInteger && other.IsPlainInteger) ? Text == other.Text
+            : ToNormalKey() == other.ToNormalKey());
 
     private string ToNormalKey()
     {

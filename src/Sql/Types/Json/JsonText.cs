@@ -27,6 +27,12 @@ public static class JsonText
         return reader.ReadDocument();
     }
 
+    /// <summary>
+    /// Returns the value of the last member with this key; null when there is none, or the text is no object. It checks the whole text as
+    /// <see cref="Parse"/> does, but builds no other node.
+    /// </summary>
+    internal static JsonNode? FindMember(string text, string key, JsonEscapes escapes) => new Reader(text, escapes).FindMember(key);
+
     /// <summary>The text as a JSON string literal.</summary>
     public static string Quote(string text)
     {
@@ -111,6 +117,100 @@ public static class JsonText
             JsonNode node = ReadValue();
             SkipBlanks();
             return at == text.Length ? node : throw Invalid();
+        }
+
+        internal JsonNode? FindMember(string key)
+        {
+            SkipBlanks();
+            JsonNode? found = at < text.Length && text[at] == '{' ? SkipMembers(key) : SkipValue();
+            SkipBlanks();
+            return at == text.Length ? found : throw Invalid();
+        }
+
+        /// <summary>Checks a value. Always returns null.</summary>
+        private JsonNode? SkipValue()
+        {
+            StackGuard.Check();
+            SkipBlanks();
+            switch (at < text.Length ? text[at] : '\0')
+            {
+                case '{':
+                    return SkipMembers(null);
+                case '[':
+                    SkipItems();
+                    break;
+                case '"':
+                    ReadChars();
+                    break;
+                case '-' or (>= '0' and <= '9'):
+                    SkipNumber(at);
+                    break;
+                default:
+                    ReadValue();
+                    break;
+            }
+
+            return null;
+        }
+
+        /// <summary>Checks an object, and reads only the member with the wanted key.</summary>
+        private JsonNode? SkipMembers(string? wanted)
+        {
+            Enter();
+            JsonNode? found = null;
+            for (int count = 0; count == 0 ? !TryTake('}') : TryTakeComma('}'); count++)
+            {
+                RunningStatement.ThrowIfCancelled(count + 1);
+                SkipBlanks();
+                ReadOnlySpan<char> key = at < text.Length && text[at] == '"' ? ReadChars() : throw Invalid();
+                Take(':');
+                found = (wanted is not null && key.SequenceEqual(wanted) ? ReadValue() : SkipValue()) ?? found;
+            }
+
+            depth--;
+            return found;
+        }
+
+        private void SkipItems()
+        {
+            Enter();
+            for (int count = 0; count == 0 ? !TryTake(']') : TryTakeComma(']'); count++)
+            {
+                RunningStatement.ThrowIfCancelled(count + 1);
+                SkipValue();
+            }
+
+            depth--;
+        }
+
+        /// <summary>Takes the comma before another element, or else the end of the container.</summary>
+        private bool TryTakeComma(char end)
+        {
+            bool hasMore = TryTake(',');
+            if (!hasMore)
+            {
+                Take(end);
+            }
+
+            return hasMore;
+        }
+
+        /// <summary>As <see cref="ReadString"/>, without a copy where the string has no escapes.</summary>
+        private ReadOnlySpan<char> ReadChars()
+        {
+            int start = at + 1, end = start;
+            while (end < text.Length && text[end] is not ('"' or '\\') && text[end] >= ' ')
+            {
+                end++;
+            }
+
+            if (end == text.Length || text[end] != '"')
+            {
+                return ReadString();
+            }
+
+            at = end + 1;
+            return text.AsSpan(start..end);
         }
 
         private JsonNode ReadValue()
@@ -206,6 +306,12 @@ public static class JsonText
 
         private JsonNode ReadNumber(int start)
         {
+            SkipNumber(start);
+            return new JsonNode { Kind = JsonKind.Number, Text = text[start..at], Source = start..at };
+        }
+
+        private void SkipNumber(int start)
+        {
             at += text[at] == '-' ? 1 : 0;
             int whole = at;
             SkipDigits();
@@ -231,8 +337,6 @@ public static class JsonText
                 at = start;
                 throw Invalid();
             }
-
-            return new JsonNode { Kind = JsonKind.Number, Text = text[start..at], Source = start..at };
         }
 
         private string ReadString()

@@ -22,6 +22,11 @@ internal sealed class JsonbValue(string text) : CustomValue
 
     public override long Size => 56 + (2L * text.Length);
 
+    /// <summary>
+    /// The parsed value, for an operand that is compared with many rows. A short one is parsed once, and must not be changed.
+    /// </summary>
+    public JsonNode Kept => text.Length > 1024 ? Parse() : field ??= Parse();
+
     /// <summary>Bytes in the order of the values; much smaller than a parsed tree.</summary>
     private byte[] SortKey => sortKey ??= MakeSortKey();
 

@@ -20,6 +20,7 @@ CREATE TABLE part (item int REFERENCES item ON DELETE CASCADE, n int, PRIMARY KE
 INSERT INTO part SELECT g, n FROM generate_series(1, 60) AS x(g), generate_series(1, 2) AS y(n);
 CREATE INDEX item_lower ON item (lower(name)) WHERE price > 1;
 CREATE INDEX item_price ON item (price DESC, name) INCLUDE (unit);
+CREATE INDEX item_name ON item USING gin (name gin_trgm_ops);
 CREATE TABLE keyless (a int, b text);
 INSERT INTO keyless VALUES (1, 'twice'), (1, 'twice'), (NULL, NULL);
 CREATE TABLE seat (id int PRIMARY KEY, place int UNIQUE DEFERRABLE INITIALLY DEFERRED, tag text UNIQUE NULLS NOT DISTINCT, next int REFERENCES seat);
@@ -56,6 +57,7 @@ INSERT INTO renamed VALUES (1, 5000000000);
 --- use
 SELECT count(*) || ' ' || sum(stock) || ' ' || sum(doubled) FROM item => 55 385 3080.00
 SELECT id FROM item WHERE lower(name) = 'item 7' AND price > 1 => 7
+SELECT id FROM item WHERE name ILIKE '%tem 17%' => 17
 INSERT INTO item (id, name) VALUES (100, 'new') RETURNING doubled => 3.00
 INSERT INTO item (id, name) VALUES (1, 'again') => 23505
 INSERT INTO item (id, name, price) VALUES (101, 'dear', 70) => 23514
@@ -70,6 +72,8 @@ UPDATE seat SET place = 3 - place
 INSERT INTO seat VALUES (3, 3, NULL, 1) => 23505
 INSERT INTO scratch VALUES (1) RETURNING id => 1
 SELECT min(id) FROM emptied => 101
+UPDATE later SET words = '{"b": 2}' WHERE id = 7
+SELECT id FROM later WHERE words @> '{"b": 2}' => 7
 SELECT "Select" FROM renamed => 5000000000
 
 --- omitted

@@ -78,6 +78,7 @@ public sealed class BatchTests
         await using var client = new SqlClient(bench.Session());
         await client.RunAsync(Numbers);
         await client.RunAsync("ALTER SYSTEM SET sql_statement_memory_max = 8000000");
+        await client.RunAsync("ALTER SYSTEM SET sql_statement_disk_max = 0");
         const string pairs = "FROM t x, t y WHERE x.n <> y.n";
         Assert.Equal("(100)", await client.RunAsync($"SELECT count(DISTINCT y.n) {pairs} AND x.id <= 70"));
         Assert.Null(await client.TryAsync($"SELECT count(*) {pairs} GROUP BY x.id, y.id", SqlStates.OutOfMemory));

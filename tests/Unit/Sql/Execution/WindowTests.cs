@@ -42,10 +42,11 @@ public sealed class WindowTests
             }
 
             var frame = new WindowFrame((FrameMode)mode, start.Bind(), end.Bind(), (FrameExclusion)exclusion, Add, Subtract);
-            var node = new WindowNode(
-                Rows(3, rows.Select(row => row.Select(value => (long?)value).ToArray())), [Slot(0)], [new BoundSortKey(Slot(1), descending, descending)],
-                [new WindowCall(null, Sum, [Slot(2)], null, frame, "sum", SqlType.Int8)]);
             List<long[]> sorted = [.. rows.OrderBy(row => row[0]).ThenBy(row => descending ? -row[1] : row[1])];
+            var node = new WindowNode(
+                Rows(3, sorted.Select(row => row.Select(value => (long?)value).ToArray())),
+                [Slot(0)], [new BoundSortKey(Slot(1), descending, descending)],
+                [new WindowCall(null, Sum, [Slot(2)], null, frame, "sum", SqlType.Int8)]);
             string expected = Show(sorted.Select(row => new long?[] { row[0], row[1], row[2], Expected(sorted, row, (FrameMode)mode, start, end, (FrameExclusion)exclusion, descending) }));
             Assert.Equal(expected, Show(Run(node)));
             return true;
@@ -94,7 +95,8 @@ public sealed class WindowTests
             ResultType = SqlType.Int8,
         };
         var node = new WindowNode(
-            Rows(2, [[1, 5], [2, 1], [1, 5], [1, 7]]), [Slot(0)], [Ascending(1)], [new WindowCall(function, null, [], null, WindowFrame.Default, "d", SqlType.Int8)]);
+            Rows(2, [[1, 5], [1, 5], [1, 7], [2, 1]]), [Slot(0)], [Ascending(1)],
+            [new WindowCall(function, null, [], null, WindowFrame.Default, "d", SqlType.Int8)]);
         Assert.Equal("(1,5,203) (1,5,203) (1,7,2313) (2,1,101)", Show(Run(node)));
     }
 }

@@ -31,6 +31,7 @@ public sealed class FragmentBoundsTests : IAsyncLifetime
     [InlineData("select count(*) from (select distinct repeat(v, {0}0) || id from t) x")]
     public async Task Its_values_and_hash_tables_count_at_the_owner(string sql)
     {
+        await client.RunAsync("alter system set sql_statement_disk_max = 0");
         await MoveAllAsync();
         DbException refused = await Assert.ThrowsAsync<DbException>(() => client.RunAsync(string.Format(sql, 6000)));
         Assert.Equal(SqlStates.OutOfMemory, refused.SqlState);

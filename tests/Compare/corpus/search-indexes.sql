@@ -1,0 +1,27 @@
+-- Searches that GIN and GiST indexes serve, and the functions of pg_trgm.
+create extension if not exists pg_trgm;
+select show_trgm('{{|a|cat|Two Words|a_b c-d|12 345|aaaa}}');
+select similarity('{{|word|two words|Word, WORD}}', '{{|word|words|sword fish|wo rd}}');
+select word_similarity('{{word|two words|wor|}}', '{{two words|sword|a word of words|rd wo|}}');
+select strict_word_similarity('{{word|two words|wor|}}', '{{two words|sword|a word of words|rd wo|}}');
+select 'word' {{%|<%|%>|<<%|%>>|<->|<<->|<->>|<<<->|<->>>}} '{{two words|word|ward}}'::text;
+select show_limit();
+select set_limit(0.5), 'word' % 'wordy thing'::text;
+show pg_trgm.similarity_threshold;
+set pg_trgm.similarity_threshold = {{2|0.3}};
+create table si_items (id int primary key, name text, tags text[], attrs jsonb, doc tsvector, span int4range);
+insert into si_items select g, 'Item ' || substr(md5(g::text), 1, 6), array['t' || g % 50, 'u' || g % 7], jsonb_build_object('n', g % 40, 'l', jsonb_build_array(g % 9, 'x')), to_tsvector('simple', 'w' || g % 60 || ' v' || g % 11), int4range(g, g + g % 5) from generate_series(1, 400) g;
+insert into si_items values (0, null, '{}', '[]', '', '(,)');
+create index si_name on si_items using gin (name gin_trgm_ops);
+create index si_tags on si_items using gin (tags);
+create index si_attrs on si_items using gin (attrs);
+create index si_doc on si_items using gin (doc);
+create index si_span on si_items using gist (span);
+select indexdef from pg_indexes where tablename = 'si_items' order by 1;
+select id from si_items where name {{like '%c4ca%'|ilike 'ITEM A8%'|like '%4_a4%'|% 'item c4ca42'|%> 'c81e72'}} order by id;
+select id from si_items where tags {{&& '{t3,t4}'|@> '{t3,u3}'|<@ '{t3,u3,u4}'|= '{}'}} order by id;
+select id from si_items where attrs {{@> '{"n": 3.0}'|@> '{"n": 3, "l": [3]}'|@> '[]'|? 'x'}} order by id;
+select id from si_items where doc @@ '{{w3 & v3|w3 <-> v8|w5:* & !v1|!v1 & !w:*}}'::tsquery order by id;
+select id from si_items where span {{&& '[10,13)'|@> 77|<@ '[20,25]'|= '[6,7)'|<< '[5,6)'|>> '[395,396)'}} and not isempty(span) order by id;
+select id from si_items where tags @> '{t49}' or doc @@ 'w59' or id = 1 order by id;
+drop table si_items;
