@@ -112,6 +112,9 @@ internal sealed unsafe class KeyDef
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong HintOf(byte* tuple) => HintOfValue(FieldOf(tuple, in parts[0]));
 
+    /// <summary>As <see cref="HintOf(byte*)"/>, for another part. It orders rows that are equal in all earlier parts.</summary>
+    public ulong HintOf(byte* tuple, int part) => HintOfValue(FieldOf(tuple, in parts[part]), in parts[part]);
+
     /// <summary>Order of the probe against a row with that hint: negative when the probe is lower.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Compare(in Probe probe, ulong hint, nint row)
@@ -348,9 +351,10 @@ internal sealed unsafe class KeyDef
         return part.Path is null || value == null ? value : part.Path.Find(value);
     }
 
-    private ulong HintOfValue(byte* value)
+    private ulong HintOfValue(byte* value) => HintOfValue(value, in parts[0]);
+
+    private static ulong HintOfValue(byte* value, in Part part)
     {
-        ref readonly Part part = ref parts[0];
         ulong hint = IsNull(value) ? 0 : part.Kind == PartKind.Integer ? IntegerHint(value) : OtherHint(in part, value);
         return part.Descending ? ~hint : hint;
     }

@@ -291,7 +291,7 @@ internal sealed unsafe class RowSort : IDisposable
             if (i - start > 1)
             {
                 order ??= (a, b) => key.CompareRows(RowArena.Data(a), RowArena.Data(b), key.Count);
-                SortRun(new Span<nint>(rows + start, i - start), order);
+                SortRun(start, i, order, byFurtherHints: key.Count > 1);
                 FindConflict(start, i);
             }
 
@@ -300,16 +300,63 @@ internal sealed unsafe class RowSort : IDisposable
     }
 
     /// <summary>Runs are often in order already: rows come in the order of the primary key, which is the tail of a non-unique key.</summary>
-    private static void SortRun(Span<nint> run, Comparison<nint> order)
+    private void SortRun(int from, int to, Comparison<nint> order, bool byFurtherHints)
     {
-        for (int i = 1; i < run.Length; i++)
+        var run = new Span<nint>(rows + from, to - from);
+        int ordered = 1;
+        while (ordered < run.Length && order(run[ordered - 1], run[ordered]) <= 0)
         {
-            if (order(run[i - 1], run[i]) > 0)
+            ordered++;
+        }
+
+        if (ordered == run.Length)
+        {
+            return;
+        }
+
+        if (byFurtherHints && run.Length >= SmallPart && HasOneFirstValue(run))
+        {
+            SortBySecondPart(from, to, order);
+        }
+        else
+        {
+            run.Sort(order);
+        }
+    }
+
+    private bool HasOneFirstValue(Span<nint> run)
+    {
+        foreach (nint row in run)
+        {
+            if (key.CompareRows(RowArena.Data(run[0]), RowArena.Data(row), 1) != 0)
             {
-                run.Sort(order);
-                return;
+                return false;
             }
         }
+
+        return true;
+    }
+
+    /// <summary>For keys such as (tenant, time). The run holds the hints of the second part meanwhile.</summary>
+    private void SortBySecondPart(int from, int to, Comparison<nint> order)
+    {
+        ulong first = hints[from];
+        for (int i = from; i < to; i++)
+        {
+            hints[i] = key.HintOf(RowArena.Data(rows[i]), 1);
+        }
+
+        SortByBytes(from, to, sizeof(ulong));
+        for (int start = from, i = from + 1; i <= to; i++)
+        {
+            if (i == to || hints[i] != hints[start])
+            {
+                SortRun(start, i, order, byFurtherHints: false);
+                start = i;
+            }
+        }
+
+        new Span<ulong>(hints + from, to - from).Fill(first);
     }
 
     private void FindConflict(int from, int to)
