@@ -1,6 +1,7 @@
 -- tsvector and tsquery: forms, order, matching, ranks; reading documents and queries.
 select $${{|b a  b|a:3,1b,3A a:2|'it''s' 'a b':1|a\ b c\\d|'a'b|:a|a:99999|a:1*|чай:1 z|a:|a:0|a:1,|a:1x|a:1AB|'open|''|a\}}$$::tsvector;
 select $${{| a |a&b&c|a&(b&c)|!!a|!(a&b)|a<->(b<3>c)|(a&b)<0>c|a:*dA|a:|'x y'&'it''s'|a b|a&|&a|(a|a)|()|a<1|a<-1>b|a<16385>b|a:x|:a|''}}$$::tsquery;
+select * from ts_parse('default', '{{word|w0rd|чай|x1e5}}{{| |, |.|. |.x|;|!|?|-x|@a.bc|/a|://}}{{|next|  7|-7|$ a|ёж}}');
 select length(repeat('x', {{2040|2050}})::tsvector);
 select cardinality(positions) from unnest(to_tsvector('simple', repeat('x ', 300)));
 create table ts_docs (id bigint primary key, v tsvector);

@@ -50,6 +50,16 @@ internal static partial class DocumentParser
         for (int at = 0; at < text.Length;)
         {
             RunningStatement.ThrowIfCancelled();
+            if (!isInScript && PlainToken(text.AsSpan(at)) is ( > 0 and var length, bool isWord))
+            {
+                string plain = text.Substring(at, length);
+                yield return isWord
+                    ? ByLetters(plain, TokenType.NumberedWord, TokenType.AsciiWord, TokenType.Word)
+                    : (TokenType.Blank, plain);
+                at += length;
+                continue;
+            }
+
             Match match = Token().Match(text, at);
             Group found = match.Groups.Values.Skip(1).First(group => group.Success);
             TokenType type = Enum.Parse<TokenType>(found.Name);
@@ -73,6 +83,32 @@ internal static partial class DocumentParser
 
             at += match.Length;
         }
+    }
+
+    /// <summary>
+    /// Finds the words and spaces of ordinary prose, which cannot be any other of the <see cref="Choices"/>. Those take ten times as long.
+    /// The length is 0 for everything else.
+    /// </summary>
+    private static (int Length, bool IsWord) PlainToken(ReadOnlySpan<char> rest)
+    {
+        int end = 1;
+        if (char.IsLetter(rest[0]))
+        {
+            while (end < rest.Length && (char.IsLetter(rest[end]) || char.IsAsciiDigit(rest[end])))
+            {
+                end++;
+            }
+
+            return (rest[end..] is [] or [' ' or '\n' or ',' or ';' or '!' or '?', ..] or ['.'] or ['.', ' ' or '\n', ..] ? end : 0, true);
+        }
+
+        while (end < rest.Length && rest[end] is ' ' or '\n')
+        {
+            end++;
+        }
+
+        return (rest[0] is ' ' or '\n' or ',' && (end == rest.Length || char.IsLetter(rest[end]) || char.IsAsciiDigit(rest[end])) ? end : 0,
+            false);
     }
 
     /// <param name="whole">The token with what belongs behind it: the path of a host, the hyphen behind a compound.</param>
