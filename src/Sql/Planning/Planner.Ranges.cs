@@ -105,6 +105,10 @@ public sealed partial class Planner
                 BoundSubquery { Kind: SubqueryKind.Any, Comparison: ComparisonOperator.Equal, Left: [var column] } list
                     when CanProbe(column, list, block) && IsShortList(list.Query, column, block) =>
                     new BoundComparison(ComparisonOperator.Equal, column, AddValues(list, list.Columns[0].Type, block)),
+                BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal, Array: BoundSubquery list } any
+                    when list.Kind == SubqueryKind.Array && list.Query.ResultColumns![0].Type == any.Left.Type
+                        && CanProbe(any.Left, list, block) =>
+                    new BoundComparison(ComparisonOperator.Equal, any.Left, AddValues(list, any.Left.Type, block)),
                 var other => other,
             };
         }

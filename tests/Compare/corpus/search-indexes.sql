@@ -8,7 +8,8 @@ select 'word' {{%|<%|%>|<<%|%>>|<->|<<->|<->>|<<<->|<->>>}} '{{two words|word|wa
 select show_limit();
 select set_limit(0.5), 'word' % 'wordy thing'::text;
 show pg_trgm.similarity_threshold;
-set pg_trgm.similarity_threshold = {{2|0.3}};
+set pg_trgm.similarity_threshold = {{2|'x'|0.4|default}};
+show pg_trgm.similarity_threshold;
 create table si_items (id int primary key, name text, tags text[], attrs jsonb, doc tsvector, span int4range);
 insert into si_items select g, 'Item ' || substr(md5(g::text), 1, 6), array['t' || g % 50, 'u' || g % 7], jsonb_build_object('n', g % 40, 'l', jsonb_build_array(g % 9, 'x')), to_tsvector('simple', 'w' || g % 60 || ' v' || g % 11), int4range(g, g + g % 5) from generate_series(1, 400) g;
 insert into si_items values (0, null, '{}', '[]', '', '(,)');
@@ -24,4 +25,6 @@ select id from si_items where attrs {{@> '{"n": 3.0}'|@> '{"n": 3, "l": [3]}'|@>
 select id from si_items where doc @@ '{{w3 & v3|w3 <-> v8|w5:* & !v1|!v1 & !w:*}}'::tsquery order by id;
 select id from si_items where span {{&& '[10,13)'|@> 77|<@ '[20,25]'|= '[6,7)'|<< '[5,6)'|>> '[395,396)'}} and not isempty(span) order by id;
 select id from si_items where tags @> '{t49}' or doc @@ 'w59' or id = 1 order by id;
+insert into si_items (id) select generate_series(401, 1500);
+select id from si_items where id = any (array(select nullif(g % 7, 3) * 200 from generate_series(1, {{0|20}}) g)) order by id;
 drop table si_items;

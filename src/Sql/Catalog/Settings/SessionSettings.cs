@@ -165,7 +165,7 @@ internal sealed class SessionSettings
 
         (string key, string? normalized) = value is null ? (Known(name), null) : Checked(name, value);
         memory?.Add(SettingsMemory.SizeOf(key, normalized) + (2 * SettingsMemory.SizeOf(key, null)));
-        if (key.Contains('.'))
+        if (SettingDef.IsCustom(key))
         {
             // once named it exists, whatever becomes of the transaction
             key = key.ToLowerInvariant();
@@ -301,11 +301,11 @@ internal sealed class SessionSettings
 
     private static string[] OwnNamesIn(Dictionary<string, string> stored) => [.. stored.Keys.Where(name => SettingDef.TryFind(name)?.IsReadOnly != true)];
 
-    private static string Known(string name) => name.Contains('.') ? name : SettingDef.Find(name).Name;
+    private static string Known(string name) => SettingDef.IsCustom(name) ? name : SettingDef.Find(name).Name;
 
     private (string Key, string Value) Checked(string name, string value)
     {
-        if (name.Contains('.'))
+        if (SettingDef.IsCustom(name))
         {
             return (name, value);
         }

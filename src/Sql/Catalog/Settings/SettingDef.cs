@@ -157,6 +157,9 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
 
     public static SettingDef? TryFind(string name) => ByName.GetValueOrDefault(name);
 
+    /// <summary>True for an application's own setting, which takes any value.</summary>
+    public static bool IsCustom(string name) => name.Contains('.') && !ByName.ContainsKey(name);
+
     /// <summary>The setting with this name; 42704 for unknown ones.</summary>
     public static SettingDef Find(string name) => TryFind(name)
         ?? throw new DbException(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");

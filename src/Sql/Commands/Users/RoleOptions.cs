@@ -80,7 +80,7 @@ internal static class RoleOptions
     public static string KeptValue(string name, string value, string whose, uint actor) => SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true }
         || (SettingDef.TryFind(name) is { Name: "standard_conforming_strings" } strings && strings.Normalize(value) == "off") // pg_dump would take printed definitions to follow it
         ? throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for {whose}")
-        : name.Contains('.') ? value : Keepable(SettingDef.Find(name), actor).Normalize(value);
+        : SettingDef.IsCustom(name) ? value : Keepable(SettingDef.Find(name), actor).Normalize(value);
 
     /// <summary>42501 for a setting that only admin may change: a value that is kept would reach admin's sessions too.</summary>
     public static SettingDef Keepable(SettingDef setting, uint actor) => !setting.IsOfAdmin || actor == UserCatalog.Admin

@@ -104,7 +104,7 @@ internal static class FunctionDdl
             return [];
         }
 
-        SettingDef? setting = name.Contains('.') ? null : SettingDef.Find(name);
+        SettingDef? setting = SettingDef.IsCustom(name) ? null : SettingDef.Find(name);
         name = setting?.Name ?? name;
         if (SessionIdentity.Keeps(name) || name.StartsWith("transaction_", StringComparison.Ordinal))
         {
