@@ -15,8 +15,8 @@ public sealed partial class Database
 
     public SearchIndexes SearchIndexes { get; }
 
-    /// <summary>Where statements keep rows that do not fit in their memory.</summary>
-    public Files.ScratchSpace Scratch { get; }
+    /// <summary>A place in the directory where statements keep rows that do not fit in their memory.</summary>
+    public Files.ScratchSpace NewScratchSpace() => new(environment.Files, Options.Directory, () => UsedMemory);
 
     /// <summary>The newest committed schema.</summary>
     public DatabaseSchema Schema => Engine.Schema;

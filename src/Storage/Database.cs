@@ -56,7 +56,6 @@ public sealed partial class Database : IAsyncDisposable
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
         Scrub = new FileScrub(this, pipeline, removal, environment, background);
         Comparison = new RowComparison(this, background);
-        Scratch = new ScratchSpace(environment.Files, options.Directory, () => engine.UsedMemory);
         SearchIndexes = new SearchIndexes(engine, environment);
     }
 

@@ -398,6 +398,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(StreamServices.Direct, new DirectService(Direct, here.Time).ServeAsync);
         services.Add(DirectWorkCalls.Procedure, (_, _) => ValueTask.FromResult(DirectWorkCalls.Answer(Direct)));
+        services.Add(
+            StatementCalls.Procedure, (arguments, _) => new(StatementCalls.Answer(here.Files.Metrics.Sql.Statements, arguments.Span)));
         services.Add(NotificationCalls.Procedure, (arguments, _) => new(NotificationCalls.Answer(sql.Notifications, arguments.Span)));
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();

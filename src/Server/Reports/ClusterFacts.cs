@@ -82,6 +82,9 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
     public DirectWork DirectWork(string[] skipped, CancellationToken cancel) =>
         DirectWorkCalls.GatherAsync(here, membership, skipped, cancel).GetAwaiter().GetResult();
 
+    public (IReadOnlyList<StatementTotal>, IReadOnlyList<string>) StatementsOfOthers(StatementKey? reset, CancellationToken cancel) =>
+        StatementCalls.AskAsync(here, membership, reset, cancel).GetAwaiter().GetResult();
+
     /// <summary>What this instance answers to others.</summary>
     public ReadOnlyMemory<byte> Answer()
     {

@@ -8,6 +8,9 @@ internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSour
 {
     public PlanNode Node { get; } = node;
 
+    /// <summary>The expressions of a projection; empty for other nodes.</summary>
+    public Evaluator[] Outputs { get; init; } = [];
+
     /// <summary>Cells that this node or one below reads and that no node in here sets.</summary>
     public int[] FreeCells { get; } = freeCells;
 

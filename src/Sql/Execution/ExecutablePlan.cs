@@ -43,6 +43,9 @@ public sealed class ExecutablePlan
 
     internal PlanProgram Program => program;
 
+    /// <summary>Null until its statement has completed once. Every session that sets it sets the same.</summary>
+    internal StatementName? Name { get; set; }
+
     /// <summary>Compiles expressions and operators; 54001 when the plan is nested too deeply.</summary>
     /// <param name="batchCost">Nodes of this cost or more run in batches where they can.</param>
     public static ExecutablePlan Compile(PlanNode root, double batchCost = PlanCompiler.UsualBatchCost) => new(root, PlanCompiler.Compile(root, batchCost));

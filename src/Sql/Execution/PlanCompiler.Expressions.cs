@@ -14,9 +14,6 @@ internal sealed partial class PlanCompiler
 
     private int depth;
 
-    /// <summary>True in the filter of a scan, outside of any <see cref="StatementConstant"/>.</summary>
-    private bool sharesConstants;
-
     private Evaluator[] Expressions(IEnumerable<BoundExpression> expressions) => [.. expressions.Select(Expression)];
 
     private Evaluator? Optional(BoundExpression? expression) => expression is null ? null : Expression(expression);
@@ -26,10 +23,10 @@ internal sealed partial class PlanCompiler
         StackGuard.Check();
         size.AddEvaluator();
         depth++;
-        bool isConstant = sharesConstants && depth < GuardEvery && StatementConstant.Fits(expression);
-        sharesConstants ^= isConstant;
+        bool isConstant = scope.SharesConstants && depth < GuardEvery && StatementConstant.Fits(expression);
+        scope.SharesConstants ^= isConstant;
         Evaluator result = Make(expression);
-        sharesConstants ^= isConstant;
+        scope.SharesConstants ^= isConstant;
         result = isConstant && !result.TryConstant(out _) ? new StatementConstant(result, NextState()) : result;
         depth--;
         return depth > 0 && depth % GuardEvery == 0 ? new StackGuardEvaluator(result) : result;

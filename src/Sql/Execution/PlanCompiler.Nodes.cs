@@ -9,9 +9,6 @@ internal sealed partial class PlanCompiler
 {
     private HashSet<int>? slotTrace;
 
-    /// <summary>Of the projection that was compiled last.</summary>
-    private Evaluator[] lastOutputs = [];
-
     /// <summary>Compiles a scan's filter and notes the slots that it reads.</summary>
     private Evaluator? ScanFilter(BoundExpression? filter, out HashSet<int> slots)
     {
@@ -84,9 +81,9 @@ internal sealed partial class PlanCompiler
 
     private Func<ExecutionContext, RowSource> RangeScan(TableScanNode scan, uint indexId, RangeShape? range, bool descending)
     {
-        (bool shared, sharesConstants) = (sharesConstants, true);
+        scope.SharesConstants = true;
         ScanShape shape = Scan(scan.Table, indexId, scan.Ordinals, scan.Filter);
-        sharesConstants = shared;
+        scope.SharesConstants = false;
         NarrowedScan? narrowed = scan.Lookup is null ? null : new NarrowedScan(
             scan.Table.SpaceId, indexId, descending, range is null ? null : new RangeLookupShape(indexId, range),
             Lookup(scan.Table, scan.Lookup), mayStopEarly: reader.Demand == Demand.Few);
@@ -186,7 +183,7 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Project(ProjectNode project)
     {
         CompiledNode input = Node(project.Input);
-        Evaluator[] outputs = lastOutputs = Expressions(project.Outputs.Select(output => output.Expression));
+        Evaluator[] outputs = scope.Outputs = Expressions(project.Outputs.Select(output => output.Expression));
         return context => new ProjectSource(input.Open(context), outputs, context);
     }
 

@@ -15,6 +15,12 @@ internal sealed partial class PlanCompiler
         public HashSet<int> WorkTables { get; } = [];
 
         public bool IsVolatile { get; set; }
+
+        /// <summary>True in the filter of a scan, outside of any <see cref="StatementConstant"/>.</summary>
+        public bool SharesConstants { get; set; }
+
+        /// <inheritdoc cref="CompiledNode.Outputs"/>
+        public Evaluator[] Outputs { get; set; } = [];
     }
 
     private readonly Dictionary<BoundLocal, int> locals = [];
@@ -40,7 +46,7 @@ internal sealed partial class PlanCompiler
             write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root), compiler.readsComputed,
             compiler.size.Bytes)
         {
-            Value = root is ProjectNode { Input: OneRowNode, Outputs.Count: 1 } ? compiler.lastOutputs[0] : null,
+            Value = root is ProjectNode { Input: OneRowNode } && query?.Outputs is [var only] ? only : null,
         };
     }
 
@@ -62,7 +68,10 @@ internal sealed partial class PlanCompiler
         planDepth++;
         Func<ExecutionContext, RowSource> plain = OpenInBatchesOrRows(node);
         Func<ExecutionContext, RowSource> open = planDepth-- % GuardEvery == 0 ? context => StackGuardSource.Open(plain, context) : plain;
-        var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables]);
+        var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables])
+        {
+            Outputs = scope.Outputs,
+        };
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));
         outer.IsVolatile |= scope.IsVolatile;

@@ -19,10 +19,10 @@ internal ref struct Lexer
     private readonly string _sql;
     private int _at;
 
-    public Lexer(string sql)
+    public Lexer(string sql, int start = 0)
     {
         _sql = sql;
-        _at = 0;
+        _at = start;
     }
 
     /// <summary>A backslash escapes in plain strings too (<see cref="BackslashStrings"/>).</summary>

@@ -48,8 +48,8 @@ public sealed partial class SqlParser
         ExpectWord("extension");
         bool ifNotExists = AcceptIfNotExists();
         string name = Label();
-        bool isInstalled = ifNotExists && name == "plpgsql";
-        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto" or "pg_trgm"))
+        bool isInstalled = (ifNotExists && name == "plpgsql") || name is "pg_trgm" or "pg_stat_statements";
+        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto"))
         {
             return Unsupported($"CREATE EXTENSION {name}");
         }
@@ -61,7 +61,7 @@ public sealed partial class SqlParser
         }
 
         AcceptWord("cascade");
-        if (!isInstalled && name != "pg_trgm")
+        if (!isInstalled)
         {
             Unused(UnusedClause.Extension);
         }

@@ -34,7 +34,7 @@ public readonly record struct StatementShape(string Operation, string? Text)
 
             // where such a string ends depends on the session's settings
             bool isAmbiguous = sql.Contains("\\'", StringComparison.Ordinal);
-            return new StatementShape(operation, isOfRows && !isAmbiguous ? WithoutLiterals(sql, ref lexer, first) : null);
+            return new(operation, isOfRows && !isAmbiguous ? WithoutLiterals(sql, ref lexer, first, LongestText, null) : null);
         }
         catch (DbException)
         {
@@ -42,18 +42,34 @@ public readonly record struct StatementShape(string Operation, string? Text)
         }
     }
 
-    private static string WithoutLiterals(string sql, ref Lexer lexer, Token first)
+    /// <summary>The statement at an offset of a text in standard form, with parameters for its literals.</summary>
+    /// <param name="parameters">How many it has already.</param>
+    internal static string WithParameters(string sql, int start, int parameters)
+    {
+        var lexer = new Lexer(sql, Math.Max(0, start));
+        Token first = lexer.Next();
+        while (first.Kind == TokenKind.Semicolon)
+        {
+            first = lexer.Next();
+        }
+
+        return WithoutLiterals(sql, ref lexer, first, LongestText / 2, parameters);
+    }
+
+    /// <param name="parameters">Null for question marks.</param>
+    private static string WithoutLiterals(string sql, ref Lexer lexer, Token first, int longest, int? parameters)
     {
         var text = new StringBuilder();
         int end = first.Start;
         for (Token token = first; token.Kind is not (TokenKind.End or TokenKind.Semicolon); token = lexer.Next())
         {
-            if (text.Length + token.Length > LongestText && (text.Length >= LongestText || !IsLiteral(token)))
+            if (text.Length + token.Length > longest && (text.Length >= longest || !IsLiteral(token)))
             {
                 return text.Append(" ...").ToString();
             }
 
-            text.Append(token.Start > end ? " " : "").Append(IsLiteral(token) ? "?" : sql.AsSpan(token.Start, token.Length));
+            text.Append(token.Start > end ? " " : "")
+                .Append(!IsLiteral(token) ? sql.AsSpan(token.Start, token.Length) : parameters is null ? "?" : $"${++parameters}");
             end = token.End;
         }
 

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
@@ -62,6 +63,10 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     public bool IsOfCursor { get; init; }
 
     public long Bytes => LeastBytes + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
+
+    public StatementName NameInStatistics(string tag) => Planned.Plan is { } plan && StatementKinds.IsData(Planned.Statement)
+        ? plan.Plan.Name ??= StatementName.OfText(Text, 0, Planned.Statement.ParameterCount)
+        : StatementName.Of(Planned.Statement, Text, 0, tag);
 
     /// <summary>Counts the statement and its plans until <see cref="Release"/>, or throws 53200. Calls may nest.</summary>
     public void Keep(MemoryShare memory)

@@ -17,7 +17,8 @@ internal sealed class SessionCore
         int processId = engine.Sessions.NextProcessId();
         (Engine, Share) = (engine, engine.Sessions.MemoryFor(user, options));
         Counts = engine.Options.Counters.For(processId);
-        Clock = new StatementClock(Counts, engine.Time, holds: isRented);
+        var tally = new StatementTally(engine.Options.Counters.Statements, user.Id, database, holds: isRented);
+        Clock = new StatementClock(Counts, tally, engine.Time, holds: isRented);
         Statements = new KeptStatements(Share, isRented ? null : Counts);
         Deferred = new DeferredKeys(Share);
         Settings = NewSettings(isRented);
@@ -58,7 +59,8 @@ internal sealed class SessionCore
         }
 
         Evaluation.SetFeature(Deferred);
-        Evaluation.SetFeature(engine.Database.Scratch);
+        Evaluation.SetFeature(engine.Parameters.Scratch);
+        Evaluation.SetFeature(new SearchIndexBuilder(engine.Database.SearchIndexes, processId));
     }
 
     public SqlEngine Engine { get; }

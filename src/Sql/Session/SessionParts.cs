@@ -119,7 +119,7 @@ internal sealed class SessionParts
         core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share), new RoutinePlans(core.Share)));
         var activity = new ClusterActivity(core.Engine, core.Transaction, core.Evaluation, core.Identity, core.Notices);
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
-            Rights, Portals, core.Statements, SettingCommands, Commands, activity);
+            Rights, Portals, core.Statements, SettingCommands, Commands, activity, core.Notices);
         core.Settings.Types.Names = system;
         core.Evaluation.SetFeature<INotifier>(NewChannelCommands());
         if (core.Direct is null)

@@ -207,6 +207,7 @@ public sealed partial class SqlSession
                 portal.State = PortalState.Done;
                 transaction.IsAlone = false;
                 string tag = await (await CommandsFor(copy)).Copy.RunAsync(copy, output).ConfigureAwait(false);
+                clock.Complete(portal.Statement.NameInStatistics(tag), tag);
                 notices.SendTo(output);
                 output.CommandComplete(tag);
                 return;

@@ -68,7 +68,7 @@ public sealed partial class SqlSession
 
         string tag = await runner.RunAsync(planned, parameters, output).ConfigureAwait(false);
         await control.EndImplicitAsync().ConfigureAwait(false);
-
+        clock.Complete(planned.Plan.Plan.Name ??= StatementName.OfText(sql, 0, 0), tag);
         notices.SendTo(output);
         output.CommandComplete(tag);
         return true;
@@ -98,6 +98,7 @@ public sealed partial class SqlSession
                 await control.EndImplicitAsync().ConfigureAwait(false);
             }
 
+            clock.Complete(StatementName.Of(statement, sql, i == 0 ? 0 : statement.Position - 1, tag), tag);
             notices.SendTo(output);
             output.CommandComplete(tag);
         }

@@ -47,6 +47,10 @@ public interface IClusterFacts
     /// <summary>The direct statements and blocks at all instances that answer. Blocks while they are asked.</summary>
     /// <param name="skipped">The names of instances that are not to be asked.</param>
     DirectWork DirectWork(string[] skipped, CancellationToken cancel);
+
+    /// <summary>The statement totals of the other instances, and the names of those that have not answered. Blocks meanwhile.</summary>
+    /// <param name="reset">Not null: they reset these statements instead.</param>
+    (IReadOnlyList<StatementTotal>, IReadOnlyList<string>) StatementsOfOthers(StatementKey? reset, CancellationToken cancel) => ([], []);
 }
 
 /// <summary>Picodata's system functions. Those about a member take its UUID as text, and give NULL for an unknown one.</summary>

@@ -18,6 +18,7 @@ public static class SystemCatalog
         RecoveryRows.Register();
         InstanceFunctions.Register();
         MonitoringRows.Register();
+        StatementRows.Register();
         TableScript.Register();
         TypeScript.Register();
         PolicyRows.Register();
@@ -50,6 +51,7 @@ public static class SystemCatalog
         ConvenienceRows.AddTo(rows);
         RecoveryRows.AddTo(rows);
         MonitoringRows.AddTo(rows);
+        StatementRows.AddTo(rows);
         InDoubtRows.AddTo(rows);
         PlacementRows.AddTo(rows);
         DirectSessionRows.AddTo(rows);
@@ -64,6 +66,7 @@ public static class SystemCatalog
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);
         Add("pg_catalog", MonitoringRows.Shape, "", rows, relations);
+        Add("pg_catalog", StatementRows.Shape, "", rows, relations);
         Add("pg_catalog", InDoubtRows.Shape, "", rows, relations);
         Add("pg_catalog", PlacementRows.Shape, "", rows, relations);
         Add("pg_catalog", DirectSessionRows.Shape, "", rows, relations);

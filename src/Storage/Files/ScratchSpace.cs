@@ -11,7 +11,8 @@ public sealed class ScratchSpace(IFileSystem files, string directory, Func<long>
 
     private const string Ending = ".spill";
 
-    private long count;
+    /// <summary>Numbers the files of the whole process, because a new engine can begin while statements of the old one end.</summary>
+    private static long count;
 
     /// <summary>The largest size of one file; 0 when statements must not use any.</summary>
     public long Limit { get; set; }

@@ -14,7 +14,7 @@ public sealed class CountingTests
     {
         var metrics = new InstanceMetrics();
         SqlStripe counts = metrics.Sql.For(7);
-        var clock = new StatementClock(counts, TimeProvider.System, holds: false);
+        var clock = new StatementClock(counts, new StatementTally(new(), 1, 1, holds: false), TimeProvider.System, holds: false);
         Run();
         long before = GC.GetAllocatedBytesForCurrentThread();
         for (int i = 0; i < 999; i++)

@@ -1,5 +1,4 @@
 using Picodata.Cluster;
-using Picodata.Core;
 using Picodata.PgWire;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -33,37 +32,20 @@ internal static class DirectWorkCalls
             return work;
         }
 
-        InstanceRow[] asked =
-            [.. model.Instances.Values.Where(row => row.IsOnline && !skipped.Contains(row.Name)).OrderBy(row => row.RaftId)];
-        ReadOnlyMemory<byte>[] answers = await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false);
-        foreach ((InstanceRow instance, ReadOnlyMemory<byte> answer) in asked.Zip(answers))
+        foreach ((string instance, ReadOnlyMemory<byte> answer) in
+            await OnlineInstances.AskAsync(here, model, skipped, Procedure, NoArguments, cancel).ConfigureAwait(false))
         {
             if (answer.IsEmpty)
             {
-                work.Silent.Add(instance.Name);
+                work.Silent.Add(instance);
             }
             else
             {
-                Read(answer.Span, instance.Name, work);
+                Read(answer.Span, instance, work);
             }
         }
 
         return work;
-
-        async Task<ReadOnlyMemory<byte>> AskAsync(InstanceRow instance)
-        {
-            using TimeLimit limit = here.Time.Limit(PeerLooks.Limit, cancel);
-            try
-            {
-                return model.AddressOf(instance) is { } address
-                    ? await here.Network.CallAsync(address, Procedure, NoArguments, limit.Token).ConfigureAwait(false)
-                    : default;
-            }
-            catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
-            {
-                return default;
-            }
-        }
     }
 
     /// <summary>This instance's answer.</summary>

@@ -11,6 +11,7 @@ internal enum AccessCommand
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, CreateTrigger, ChangeTriggers, Reference,
     Call, Grant,
     CreateDatabase, ConfigureCluster, Checkpoint, Backup, BackupTo, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
+    ResetStatistics,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
@@ -165,6 +166,7 @@ internal static class AccessRules
         new(AccessCommand.RestorePoint, AccessClass.Universe, AccessRight.Backup),
         new(AccessCommand.WriteLog, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ReloadFiles, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.ResetStatistics, AccessClass.Universe, AccessRight.Admin),
     ];
 
     private static readonly FrozenDictionary<(AccessCommand, AccessClass), AccessRight> Rights = All.ToFrozenDictionary(rule => (rule.Command, rule.Class), rule => rule.Right);

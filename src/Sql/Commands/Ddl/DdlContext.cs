@@ -54,9 +54,6 @@ internal sealed partial class DdlContext
 
     public required Action<string, string> Notice { get; init; }
 
-    /// <summary>Builds a search index before the statement ends; null outside of a session.</summary>
-    public Action<ITermSource>? BuildSearchIndex { get; init; }
-
     /// <summary>Null outside of a session.</summary>
     public ISpreadStatements? Spread { get; init; }
 

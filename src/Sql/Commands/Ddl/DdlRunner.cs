@@ -151,7 +151,6 @@ internal sealed class DdlRunner(
             HomeTier = instance.Tier,
             Shards = instance.Shards,
             Spread = spread,
-            BuildSearchIndex = source => instance.Database.SearchIndexes.Build(source, login.ProcessId),
             Notice = (state, message) => notices.Add(NoticeSeverity.Notice, state, message),
         };
 

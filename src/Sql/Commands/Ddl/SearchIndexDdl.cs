@@ -26,7 +26,7 @@ internal static class SearchIndexDdl
         SearchKey[] keys = SearchKey.Of(table, index);
         foreach (SearchKey key in keys)
         {
-            context.BuildSearchIndex?.Invoke(new KeyTerms(table, key));
+            context.Evaluation.FindFeature<SearchIndexBuilder>()?.Build(new KeyTerms(table, key));
         }
 
         if (keys.Length == 0)

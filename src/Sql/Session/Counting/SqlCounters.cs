@@ -47,6 +47,8 @@ public sealed class SqlCounters
     private readonly SqlStripe?[] stripes = new SqlStripe?[16];
     private readonly long[] atHome = new long[Enum.GetValues<HomeReason>().Length];
 
+    public StatementTotals Statements { get; } = new();
+
     public long this[SqlEvent what] => stripes.Sum(stripe => stripe?[what] ?? 0);
 
     /// <summary>The transactions of this instance's clients that have needed the home of a sharded cluster.</summary>

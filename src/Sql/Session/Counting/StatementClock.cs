@@ -5,11 +5,14 @@ namespace Picodata.Sql;
 /// that the client takes between the messages. Used by one thread at a time.
 /// </summary>
 /// <param name="holds">Ended statements count only at <see cref="CountHeld"/>, because their round may still be taken back.</param>
-internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool holds)
+internal sealed class StatementClock(SqlStripe counts, StatementTally tally, TimeProvider time, bool holds)
 {
     private readonly List<(StatementSort Sort, TimeSpan Elapsed, bool HasPlan, bool HasFailed)>? held = holds ? [] : null;
     private long resumedAt;
     private TimeSpan elapsed;
+
+    /// <summary>Of <see cref="elapsed"/>, what the completed commands of the open statement have taken.</summary>
+    private TimeSpan completed;
     private StatementSort sort;
     private bool isOpen, isRunning, isSorted;
 
@@ -48,6 +51,17 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool h
         isSorted = true;
     }
 
+    /// <summary>A command of the running statement has completed. A Query message can have several.</summary>
+    /// <param name="tag">It may end with the number of rows.</param>
+    /// <param name="earlierRows">Rows that the tag does not count, because earlier Execute messages have returned them.</param>
+    public void Complete(StatementName name, string tag, long earlierRows = 0)
+    {
+        TimeSpan now = elapsed + time.GetElapsedTime(resumedAt);
+        _ = long.TryParse(tag.AsSpan(tag.LastIndexOf(' ') + 1), out long rows);
+        tally.Count(name, now - completed, earlierRows + rows);
+        completed = now;
+    }
+
     /// <summary>The open statement has ended well. Does nothing when none is open.</summary>
     public void End()
     {
@@ -76,6 +90,7 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool h
     public int CountHeld(bool hasFailed)
     {
         int planned = 0;
+        tally.CountHeld();
         for (int i = 0; i < held!.Count; i++)
         {
             bool isLast = i == held.Count - 1;
@@ -92,9 +107,11 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time, bool h
     {
         Forget();
         held?.Clear();
+        tally.Drop();
     }
 
-    private void Forget() => (isOpen, isRunning, isSorted, sort, elapsed) = (false, false, false, StatementSort.Other, TimeSpan.Zero);
+    private void Forget() =>
+        (isOpen, isRunning, isSorted, sort, elapsed, completed) = (false, false, false, StatementSort.Other, TimeSpan.Zero, TimeSpan.Zero);
 
     private void Count(bool hasFailed)
     {

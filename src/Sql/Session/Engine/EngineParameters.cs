@@ -11,6 +11,8 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     /// <summary>Bytes that one statement may hold.</summary>
     public long StatementMemoryLimit { get; private set; } = 256 << 20;
 
+    public Storage.Files.ScratchSpace Scratch { get; } = database.NewScratchSpace();
+
     /// <summary>The time limit for sessions that set none; zero for no limit.</summary>
     public TimeSpan StatementTimeout { get; private set; }
 
@@ -21,7 +23,7 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     {
         SystemConfiguration config = committed.State.Config;
         StatementMemoryLimit = config.Integer("sql_statement_memory_max");
-        database.Scratch.Limit = config.Integer("sql_statement_disk_max");
+        Scratch.Limit = config.Integer("sql_statement_disk_max");
         StatementTimeout = config.Seconds("sql_statement_timeout");
         options.ClusterRows?.Govern(
             "governor_auto_offline_timeout", config.Seconds("governor_auto_offline_timeout").TotalSeconds, standard: 30);

@@ -70,7 +70,7 @@ internal sealed class FragmentRunner(
     private IndexCursor Start(Transaction transaction, Fragment asked, ExecutablePlan plan, FragmentWork work, CancellationToken cancel)
     {
         var evaluation = new EvaluationContext(FragmentSettings.Of(asked.Sql)) { Time = time, Cancel = cancel };
-        evaluation.SetFeature(database.Scratch);
+        evaluation.SetFeature(parameters.Scratch);
         var context = new ExecutionContext(transaction, evaluation, work.Memory)
         {
             Parameters = asked.Values,

@@ -136,12 +136,18 @@ internal sealed class StatementRunner(
         // PostgreSQL also suspends when the limit equals the number of remaining rows.
         if (sent == maxRows && portal.State == PortalState.Running && portal.Columns is not null)
         {
+            portal.Affected += portal.Tag == "SELECT " ? sent : 0;
             output.PortalSuspended();
             return;
         }
 
         bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
         string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
+        if (portal is { State: PortalState.Running, IsCursor: false })
+        {
+            clock.Complete(portal.Statement.NameInStatistics(tag), tag, portal.Tag == "SELECT " ? portal.Affected : 0);
+        }
+
         frame.Finish(portal);
         notices.SendTo(output);
         output.CommandComplete(tag);

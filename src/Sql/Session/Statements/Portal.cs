@@ -41,6 +41,7 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
     /// <summary>Completion tag without the number of rows; ends with a blank when the number is to be added.</summary>
     public string Tag { get; set; } = "";
 
+    /// <summary>The rows that were written; for a query, those that were returned before its last suspension.</summary>
     public long Affected { get; set; }
 
     // ---- cursors

@@ -13,7 +13,8 @@ namespace Picodata.Sql;
 internal sealed class SystemAccess(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
     SessionIdentity identity, MemoryShare share, StatementRights rights, Portals portals, KeptStatements statements,
-    SettingCommands settingCommands, Lazy<SessionCommands> commands, ClusterActivity activity) : ISystemAccess, IObjectNames
+    SettingCommands settingCommands, Lazy<SessionCommands> commands, ClusterActivity activity, PendingNotices notices)
+    : ISystemAccess, IObjectNames
 {
     MemoryShare ISystemAccess.Memory => share;
 
@@ -37,6 +38,8 @@ internal sealed class SystemAccess(
             : transaction.Storage.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
 
     SearchIndexes ISystemAccess.SearchIndexes => engine.Database.SearchIndexes;
+
+    IStatementStatistics ISystemAccess.Statements => new ClusterStatements(engine, evaluation, rights, notices);
 
     AdvisoryLocks ISystemAccess.AdvisoryLocks => engine.AdvisoryLocks;
 

@@ -117,6 +117,24 @@ public sealed class DirectActivityTests(DirectCluster cluster)
         Assert.Equal(["WARNING direct statements may be missing from the result: no answer from i2"], warnings);
     }
 
+    [Fact]
+    public async Task Statement_statistics_add_up_the_runs_at_all_instances()
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT id FROM {t} WHERE id = ";
+        string counts = $"SELECT concat_ws(' ', sum(calls), sum(rows), count(*)) FROM pg_stat_statements WHERE query = '{read}$1'";
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await cluster.UntilDirectAsync(client, read + Key);
+        await cluster.AtHomeAsync("SELECT pg_stat_statements_reset()");
+        Assert.Equal("0", await cluster.AtHomeAsync(counts));
+
+        foreach (long key in (long[])[Key, Key, cluster.OtherKeys[0], cluster.HomeKey])
+        {
+            await RunAsync(client, read + key);
+        }
+
+        Assert.Equal("4 4 1", await RunAsync(client, counts));
+    }
+
     private static string QueryFor(NpgsqlConnection client, string columns) =>
         $"SELECT concat_ws(', ', {columns}) FROM pg_stat_activity a LEFT JOIN _pico_direct_session USING (pid) "
             + $"WHERE pid = {client.ProcessID}";

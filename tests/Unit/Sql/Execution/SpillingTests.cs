@@ -107,7 +107,7 @@ public sealed class SpillingTests
     public async Task A_file_is_unreadable_and_a_start_removes_it()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
-        using ScratchFile file = bench.Database.Scratch.Create();
+        using ScratchFile file = bench.Engine.Parameters.Scratch.Create();
         byte[] secret = "a secret value"u8.ToArray(), read = new byte[secret.Length];
         file.Read(file.Write(secret), read);
         Assert.Equal(secret, read);

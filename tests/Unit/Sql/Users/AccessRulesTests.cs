@@ -20,7 +20,12 @@ public sealed class AccessRulesTests
     [Fact]
     public void Every_rule_belongs_to_a_statement_and_has_a_line_of_answers()
     {
-        HashSet<AccessCommand> asked = [.. AccessRules.Statements.Values.SelectMany(commands => commands), AccessCommand.NextValue, AccessCommand.CurrentValue, AccessCommand.SetValue, AccessCommand.RestorePoint, AccessCommand.WriteLog, AccessCommand.ReloadFiles];
+        HashSet<AccessCommand> asked =
+        [
+            .. AccessRules.Statements.Values.SelectMany(commands => commands), AccessCommand.NextValue, AccessCommand.CurrentValue,
+            AccessCommand.SetValue, AccessCommand.RestorePoint, AccessCommand.WriteLog, AccessCommand.ReloadFiles,
+            AccessCommand.ResetStatistics,
+        ];
         Assert.DoesNotContain(AccessRules.All, rule => !asked.Contains(rule.Command));
         Assert.Equal(
             AccessRules.All.Where(rule => rule.Class != AccessClass.Universe).Select(rule => $"{rule.Command} {rule.Class}").Order(StringComparer.Ordinal),

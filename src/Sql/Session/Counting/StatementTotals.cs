@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+
+namespace Picodata.Sql;
+
+/// <summary>Identifies a row of <c>pg_stat_statements</c>.</summary>
+/// <param name="Statement">A <see cref="StatementName.Id"/>.</param>
+public readonly record struct StatementKey(uint User, uint Database, long Statement);
+
+/// <summary>The sums over some successful runs of a statement. Times are milliseconds.</summary>
+/// <param name="Squares">The sum of the squared differences between each time and the mean.</param>
+public readonly record struct StatementRuns(long Calls, long Rows, double Total, double Least, double Most, double Squares)
+{
+    public double Mean => Total / Calls;
+
+    public double Deviation => Math.Sqrt(Squares / Calls);
+
+    public static StatementRuns One(TimeSpan time, long rows) =>
+        new(1, rows, time.TotalMilliseconds, time.TotalMilliseconds, time.TotalMilliseconds, 0);
+
+    public StatementRuns Plus(in StatementRuns other) => Calls == 0 ? other : new(
+        Calls + other.Calls, Rows + other.Rows, Total + other.Total, Math.Min(Least, other.Least), Math.Max(Most, other.Most),
+        Squares + other.Squares + ((Mean - other.Mean) * (Mean - other.Mean) * Calls * other.Calls / (Calls + other.Calls)));
+}
+
+/// <summary>A row of <c>pg_stat_statements</c>, or one instance's share of it.</summary>
+public sealed record StatementTotal(StatementKey Key, string Text, StatementRuns Runs);
+
+/// <summary>
+/// Sums the runs of each statement at this instance. When it is full, it forgets those with the least total time. Thread-safe.
+/// </summary>
+public sealed class StatementTotals
+{
+    /// <summary>As the default of <c>pg_stat_statements.max</c>.</summary>
+    public const int MostStatements = 5000;
+
+    private readonly ConcurrentDictionary<StatementKey, Entry> entries = [];
+    private readonly Lock adding = new();
+    private int count;
+
+    public List<StatementTotal> All => [.. entries.Select(entry => entry.Value.Read(entry.Key)).Where(total => total.Runs.Calls > 0)];
+
+    /// <summary>Forgets the statements that match. A part of the pattern that is 0 matches everything.</summary>
+    public void Reset(StatementKey pattern)
+    {
+        lock (adding)
+        {
+            Remove(entries.Keys.Where(key => (pattern.User == 0 || pattern.User == key.User)
+                && (pattern.Database == 0 || pattern.Database == key.Database)
+                && (pattern.Statement == 0 || pattern.Statement == key.Statement)));
+        }
+    }
+
+    internal void Add(StatementKey key, string text, in StatementRuns runs) =>
+        (entries.TryGetValue(key, out Entry? entry) ? entry : FindOrAdd(key, text)).Add(in runs);
+
+    private Entry FindOrAdd(StatementKey key, string text)
+    {
+        lock (adding)
+        {
+            if (!entries.TryGetValue(key, out Entry? entry))
+            {
+                if (count >= MostStatements)
+                {
+                    Remove(All.OrderBy(total => total.Runs.Total).Take(MostStatements / 5).Select(total => total.Key));
+                }
+
+                entries[key] = entry = new Entry(text);
+                count++;
+            }
+
+            return entry;
+        }
+    }
+
+    private void Remove(IEnumerable<StatementKey> keys) => count -= keys.Count(key => entries.TryRemove(key, out _));
+
+    private sealed class Entry(string text)
+    {
+        private readonly Lock gate = new();
+        private StatementRuns sums;
+
+        public void Add(in StatementRuns runs)
+        {
+            lock (gate)
+            {
+                sums = sums.Plus(in runs);
+            }
+        }
+
+        public StatementTotal Read(StatementKey key)
+        {
+            lock (gate)
+            {
+                return new StatementTotal(key, text, sums);
+            }
+        }
+    }
+}
