@@ -29,6 +29,14 @@ internal sealed class ByteStrings
 
     public void EndItem() => ends.Add(bytes.Count);
 
+    /// <summary>Frees the items' memory, and allocates none.</summary>
+    public void Clear()
+    {
+        bytes.Clear();
+        ends.Clear();
+        bytes.Capacity = ends.Capacity = 0;
+    }
+
     /// <summary>Copies the list into native memory of <see cref="Size"/> bytes.</summary>
     public unsafe FrozenStrings CopyTo(byte* target)
     {

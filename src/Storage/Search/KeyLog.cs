@@ -51,6 +51,15 @@ internal sealed class KeyLog(long firstEpoch)
         return copy;
     }
 
+    /// <summary>Forgets everything, and counts one more change that was not added, or only in part. Allocates nothing.</summary>
+    public void Lose(long epoch)
+    {
+        (Start, oldestEpoch) = (End + 1, epoch);
+        keys.Clear();
+        epochs.Clear();
+        epochs.Capacity = 0;
+    }
+
     public void ForgetBefore(long position)
     {
         int count = (int)(position - Start);

@@ -9,7 +9,7 @@ internal sealed class SearchContent(RowTree table, long firstEpoch)
     /// <summary>Changes that may wait for an update: while nobody searches, and while somebody does.</summary>
     private const int MostUnsearched = 4096, MostSearched = 16;
 
-    /// <summary>Bounds for the bytes of the log. An index whose log outgrows its bound is built again.</summary>
+    /// <summary>Bounds for the bytes of the log. A build has the largest. An index whose log outgrows its bound is built again.</summary>
     private const int LeastLog = 4 << 20, LargestLog = 64 << 20;
 
     private readonly Lock gate = new();
@@ -60,12 +60,21 @@ internal sealed class SearchContent(RowTree table, long firstEpoch)
         {
             log.Add(key, epoch);
             replaced += replacesRow ? 1 : 0;
-            if (log.Size > Math.Clamp(8 * table.Count, LeastLog, LargestLog))
+            if (log.Size > (IsUsable ? Math.Clamp(8 * table.Count, LeastLog, LargestLog) : LargestLog))
             {
-                log.ForgetBefore(log.End);
+                log.Lose(epoch);
             }
 
             return log.End - covered >= MostUnsearched;
+        }
+    }
+
+    /// <summary>Notes a change whose key is not known. The index serves no search until it is built again.</summary>
+    public void Lose(long epoch)
+    {
+        lock (gate)
+        {
+            log.Lose(epoch);
         }
     }
 

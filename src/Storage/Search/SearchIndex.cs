@@ -4,9 +4,12 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage;
 
 /// <summary>Keeps the <see cref="SearchContent"/> of one index up to date with one primary tree. Thread-safe.</summary>
-/// <param name="requestStep">Has <see cref="Step"/> called soon, on another thread.</param>
-internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSource source, Action<SearchIndex> requestStep)
+/// <param name="requestStep">Has <see cref="Step"/> called soon, on another thread. It does not throw.</param>
+internal sealed unsafe class SearchIndex(
+    Engine engine, RowTree table, ITermSource source, TimeProvider time, Action<SearchIndex> requestStep)
 {
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
     private readonly Lock stepping = new();
     private readonly int[] fields = [.. source.Fields];
     private readonly MsgPackWriter key = new(64);
@@ -17,7 +20,16 @@ internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSour
     /// <summary>After a failure, the free bytes from which another attempt is made.</summary>
     private long memoryForRetry = long.MinValue;
 
+    /// <summary>The time of a failure that more <c>memtx_memory</c> would not cure, such as a full heap; otherwise 0.</summary>
+    private long failedAt;
+
     public RowTree Table => table;
+
+    /// <summary>True while it waits for the background thread. Guarded by the lock of <see cref="SearchIndexes"/>.</summary>
+    public bool IsQueued { get; set; }
+
+    /// <summary>Updates that were given up because the key log overflowed meanwhile.</summary>
+    public int OutdatedUpdates { get; private set; }
 
     /// <summary>Replace it by the equal source of each new catalog, so that no old catalog stays in memory.</summary>
     public ITermSource Source { get; set; } = source;
@@ -28,15 +40,22 @@ internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSour
 
     private long FreeMemory => engine.MemoryLimit - engine.UsedMemory;
 
-    /// <summary>Called under the engine's lock for each change of the tree.</summary>
+    /// <summary>Called under the engine's lock in the middle of each change of the tree, so it must not throw.</summary>
     /// <param name="before">0 for a new row.</param>
     /// <param name="after">0 for a removed row.</param>
     public void Note(nint before, nint after, long epoch)
     {
-        if ((before == 0 || after == 0 || DiffersInFields(before, after))
-            && content!.Add(table.Key.KeyRow(after == 0 ? before : after, key), epoch, replacesRow: before != 0))
+        try
         {
-            RequestUpdate();
+            if ((before == 0 || after == 0 || DiffersInFields(before, after))
+                && content!.Add(table.Key.KeyRow(after == 0 ? before : after, key), epoch, replacesRow: before != 0))
+            {
+                RequestUpdate();
+            }
+        }
+        catch (Exception full) when (full is OutOfMemoryException or DbException)
+        {
+            content!.Lose(epoch);
         }
     }
 
@@ -73,6 +92,7 @@ internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSour
                 content?.Clear();
                 if (failure is not DbException { SqlState: SqlStates.QueryCanceled })
                 {
+                    Volatile.Write(ref failedAt, failure is DbException { SqlState: SqlStates.OutOfMemory } ? 0 : time.GetTimestamp() | 1);
                     Volatile.Write(ref memoryForRetry, (Math.Clamp(FreeMemory, 0, long.MaxValue / 4) * 3 / 2) + (1 << 20));
                 }
 
@@ -83,7 +103,8 @@ internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSour
 
     private void RequestUpdate()
     {
-        if (FreeMemory >= Volatile.Read(ref memoryForRetry))
+        if (FreeMemory >= Volatile.Read(ref memoryForRetry)
+            || (Volatile.Read(ref failedAt) is not 0 and var since && time.GetElapsedTime(since) >= RetryAfter))
         {
             requestStep(this);
         }
@@ -121,7 +142,8 @@ internal sealed unsafe class SearchIndex(Engine engine, RowTree table, ITermSour
             return true;
         }
 
-        bool isDue = known.IsOutdated(running) || Publish(known, running);
+        bool isOutdated = known.IsOutdated(running), isDue = isOutdated || Publish(known, running);
+        OutdatedUpdates += isOutdated ? 1 : 0;
         EndUpdate();
         Volatile.Write(ref memoryForRetry, long.MinValue);
         return isDue;

@@ -9,13 +9,15 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed class SearchIndexes
 {
+    /// <summary>After so many builds that writers have outrun, <see cref="Build"/> leaves the index to the background.</summary>
+    private const int MostAttempts = 3;
+
     private readonly Lock gate = new();
     private readonly Dictionary<(object Identity, RowTree Table), SearchIndex> indexes = [];
 
     /// <summary>The indexes that no committed catalog has yet, with the sessions that have built them.</summary>
     private readonly Dictionary<SearchIndex, int> uncommitted = [];
     private readonly Queue<SearchIndex> waiting = [];
-    private readonly HashSet<SearchIndex> queued = [];
     private readonly Engine engine;
     private readonly StorageEnvironment environment;
     private Task? working;
@@ -78,7 +80,7 @@ public sealed class SearchIndexes
         }
 
         // Later updates are left to the background, because under steady writes one is always due.
-        for (bool isDue = true; isDue && index is { IsBuilt: false };)
+        for (bool isDue = true; isDue && index is { IsBuilt: false, OutdatedUpdates: < MostAttempts };)
         {
             isDue = Step(index);
         }
@@ -116,7 +118,7 @@ public sealed class SearchIndexes
 
         if (isNew = !indexes.TryGetValue((source.Identity, table), out SearchIndex? index))
         {
-            indexes[(source.Identity, table)] = index = new SearchIndex(engine, table, source, RequestStep);
+            indexes[(source.Identity, table)] = index = new SearchIndex(engine, table, source, environment.Time, RequestStep);
         }
 
         return index;
@@ -137,17 +139,24 @@ public sealed class SearchIndexes
     {
         lock (gate)
         {
-            if (isClosed || !queued.Add(index))
+            try
             {
-                return;
-            }
+                if (!isClosed && !index.IsQueued)
+                {
+                    waiting.Enqueue(index);
+                    index.IsQueued = true;
+                }
 
-            waiting.Enqueue(index);
-            if (working is null)
+                if (working is null && waiting.Count > 0)
+                {
+                    // The thread must not belong to the statement that happens to start it.
+                    using AsyncFlowControl apart = ExecutionContext.SuppressFlow();
+                    working = environment.Threads.RunAsync("search indexes", Work);
+                }
+            }
+            catch (OutOfMemoryException)
             {
-                // The thread must not belong to the statement that happens to start it.
-                using AsyncFlowControl apart = ExecutionContext.SuppressFlow();
-                working = environment.Threads.RunAsync("search indexes", Work);
+                // The heap is full, or no thread could be started. The next search or change asks again.
             }
         }
     }
@@ -165,11 +174,23 @@ public sealed class SearchIndexes
             }
             catch (Exception failure)
             {
-                environment.Log.LogWarning(
-                    failure is DbException ? null : failure,
-                    "index \"{Index}\" is not built, so queries scan its table: {Reason}; it is built when more of memtx_memory is free",
-                    index.Source.Name, failure.Message);
+                Report(index, failure);
             }
+        }
+    }
+
+    private void Report(SearchIndex index, Exception failure)
+    {
+        try
+        {
+            environment.Log.LogWarning(
+                failure is DbException ? null : failure,
+                "index \"{Index}\" is not built, so queries scan its table: {Reason}; it is built when there is more free memory",
+                index.Source.Name, failure.Message);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The other indexes still need this thread.
         }
     }
 
@@ -192,7 +213,7 @@ public sealed class SearchIndexes
         {
             if (waiting.TryDequeue(out SearchIndex? index))
             {
-                queued.Remove(index);
+                index.IsQueued = false;
             }
             else
             {

@@ -42,6 +42,22 @@ public sealed class SearchIndexTests
     }
 
     [Fact]
+    public async Task A_commit_that_overflows_the_key_log_has_the_index_built_again()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using SqlClient client = new(bench.Session()), reader = new(bench.Session());
+        await client.RunAsync($"CREATE TABLE t (key text PRIMARY KEY, id int, tags int[]); {Index}");
+        await client.RunAsync("INSERT INTO t VALUES ('first', 0, '{7}')");
+        await bench.Database.SearchIndexes.Idle;
+        Assert.Equal("(0)", await reader.RunAsync($"BEGIN ISOLATION LEVEL REPEATABLE READ; {Search}"));
+        await client.RunAsync("DELETE FROM t; INSERT INTO t SELECT g || repeat('k', 1000), g, ARRAY[g] FROM generate_series(1, 5000) g");
+        Assert.Equal("(7)", await client.RunAsync(Search));
+        await bench.Database.SearchIndexes.Idle;
+        Assert.Equal(("(7)", true), (await client.RunAsync(Search), await IsUsedAsync(client)));
+        Assert.Equal(("(0)", false), (await reader.RunAsync(Search), await IsUsedAsync(reader)));
+    }
+
+    [Fact]
     public async Task A_start_builds_the_index_from_the_rows()
     {
         await using SqlBench bench = await SqlBench.OpenAsync(await StoppedAsync());
