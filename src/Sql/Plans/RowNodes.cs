@@ -107,7 +107,7 @@ public sealed record LimitNode(PlanNode Input, BoundExpression? Count, BoundExpr
     public override IEnumerable<string> Details => Lines(("Limit", Count), ("Offset", Offset));
 }
 
-/// <summary>Every different row once (NULLs equal), in the order of first appearance; by a hash table.</summary>
+/// <summary>Every different row once (NULLs equal), by a hash table. Unless it spills, in the order of first appearance.</summary>
 public sealed record DistinctNode(PlanNode Input) : PlanNode
 {
     /// <inheritdoc/>
@@ -170,7 +170,7 @@ public sealed record AggregateCall(
 /// <summary>
 /// Groups: rows are the keys, then the aggregates, then what GROUPING calls give. Without keys there is exactly one row, also over no input. Sorted: the input
 /// comes sorted by the keys, so that one group at a time is in memory; else a hash table, and groups come in order of
-/// first appearance.
+/// first appearance unless it spills.
 /// </summary>
 public sealed record AggregateNode(PlanNode Input, IReadOnlyList<PlanOutput> Keys, IReadOnlyList<AggregateCall> Aggregates, bool Sorted) : PlanNode
 {

@@ -200,6 +200,7 @@ public sealed partial class SqlSession
         }
 
         control.CheckNotFailed(statement);
+        bool wasDone = portal.State == PortalState.Done;
         if (portal.State == PortalState.New)
         {
             if (statement is CopyStatement copy)
@@ -215,12 +216,12 @@ public sealed partial class SqlSession
 
             await StartPortalAsync(portal).ConfigureAwait(false);
         }
-        else if (portal.State == PortalState.Done && portal.Columns is null)
+        else if (wasDone && portal.Columns is null)
         {
             throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"portal \"{portal.Name}\" cannot be run");
         }
 
-        await runner.SendRowsAsync(portal, maxRows, output).ConfigureAwait(false);
+        await runner.SendRowsAsync(portal, maxRows, output, wasDone).ConfigureAwait(false);
     }
 
     private async ValueTask StartPortalAsync(Portal portal)

@@ -125,8 +125,8 @@ internal static class PredicateBinder
         var elementLocal = new BoundLocal(items);
         BoundExpression condition =
             Coercion.ToBool(context, OperatorBinder.Make(context, x.Operator, leftLocal, elementLocal, x.Position), "ANY", x.Position);
-        ComparisonOperator? comparison = condition is BoundComparison { Left: BoundLocal l, Right: BoundLocal r } c && l == leftLocal
-            && r == elementLocal
+        ComparisonOperator? comparison = condition is BoundComparison { Left: BoundLocal l } c && l == leftLocal
+            && (items == SqlType.Varchar && c.Right is BoundRelabel text ? text.Operand : c.Right) as BoundLocal == elementLocal
             ? c.Operator
             : null;
         return new BoundQuantified(left, leftLocal, array, elementLocal, condition, x.IsAll, comparison);

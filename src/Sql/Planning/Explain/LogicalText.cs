@@ -284,6 +284,8 @@ internal sealed class LogicalText(Movement? movement)
 
     private string Simple(BoundExpression e) => e switch
     {
+        BoundConstant { Value.Kind: DatumKind.Array or DatumKind.Record } c =>
+            $"{Literal(Datum.Text(Types.TypeCodec.For(c.Type).ToText(c.Value, Types.TypeContext.Default)))}::{TypeOf(c.Type)}",
         BoundConstant c => $"{Literal(c.Value)}::{TypeOf(c.Type)}",
         BoundParameter p => $"${p.Index + 1}::{TypeOf(p.Type)}",
         BoundColumn c => $"{(c.Range.Alias.Length == 0 ? "" : Name(c.Range.Alias) + ".")}{Name(c.Name)}::{TypeOf(c.Type)}",

@@ -108,7 +108,8 @@ internal sealed class StatementRunner(
     }
 
     /// <summary>Writes the next rows of a started portal, and then its suspension or its command tag.</summary>
-    public async ValueTask SendRowsAsync(Portal portal, int maxRows, ISessionOutput output)
+    /// <param name="wasDone">True when an earlier Execute has completed the portal.</param>
+    public async ValueTask SendRowsAsync(Portal portal, int maxRows, ISessionOutput output, bool wasDone)
     {
         await threads.ReachRows;
         int sent = 0;
@@ -143,7 +144,7 @@ internal sealed class StatementRunner(
 
         bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
         string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
-        if (portal is { State: PortalState.Running, IsCursor: false })
+        if (!wasDone && !portal.IsCursor)
         {
             clock.Complete(portal.Statement.NameInStatistics(tag), tag, portal.Tag == "SELECT " ? portal.Affected : 0);
         }

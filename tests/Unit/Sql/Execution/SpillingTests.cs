@@ -51,6 +51,7 @@ public sealed class SpillingTests
     ];
 
     [Theory]
+    [Trait("speed", "slow")]
     [MemberData(nameof(Queries))]
     public async Task The_answer_is_the_same_with_little_memory(string query)
     {

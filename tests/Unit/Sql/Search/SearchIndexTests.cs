@@ -58,6 +58,24 @@ public sealed class SearchIndexTests
     }
 
     [Fact]
+    public async Task ANY_over_a_varchar_array_uses_indexes_of_both_kinds()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        await client.RunAsync("""
+            CREATE TABLE t (name text PRIMARY KEY, tags varchar(10)[]); CREATE INDEX ON t USING gin (tags);
+            INSERT INTO t SELECT g, ARRAY['v' || g] FROM generate_series(1, 500) g
+            """);
+        const string searched = "SELECT name FROM t WHERE 'v5' = ANY (tags)",
+            listed = "SELECT name FROM t WHERE name = ANY ('{5}'::varchar[])";
+        Assert.Equal(("(5)", "(5)"), (await client.RunAsync(searched), await client.RunAsync(listed)));
+        Assert.Contains("Index Lookup:", await client.LinesAsync("EXPLAIN (COSTS OFF) " + searched), StringComparison.Ordinal);
+        Assert.Contains("Index Cond:", await client.LinesAsync("EXPLAIN (COSTS OFF) " + listed), StringComparison.Ordinal);
+        Assert.Contains("'{v5}'::string[]", await client.LinesAsync("EXPLAIN SELECT FROM t WHERE tags @> '{v5}'"),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_start_builds_the_index_from_the_rows()
     {
         await using SqlBench bench = await SqlBench.OpenAsync(await StoppedAsync());

@@ -53,8 +53,10 @@ public sealed class StatementStatisticsTests
             await session.ExecuteAsync(portal, 4, output, default);
         }
 
+        await session.ParseAsync("", "COMMIT", [], default);
+        await session.ExecuteAsync(await session.BindAsync("", "", [], [], default), 0, output, default);
         await session.SyncAsync(output, default);
-        Assert.Equal("SELECT id FROM t WHERE v = $1|1|10", await client.LinesAsync(Counts));
+        Assert.Equal("COMMIT|1|0\nSELECT id FROM t WHERE v = $1|1|10", await client.LinesAsync(Counts));
     }
 
     [Fact]
