@@ -26,6 +26,9 @@ public sealed class SettlementTests
         await using SpreadBank bank = await StartAsync();
         await CommitAsync(bank, call => call.Kind == PartCall.Prepare || call is { Kind: PartCall.Commit, To: "north" });
         await Poll.UntilAsync(() => bank.Places["north"].Database.PreparedTransactions().Count == 0, "north has applied its part");
+
+        // The part is applied in memory first. A power loss before the log has it would leave it prepared.
+        await bank.Places["north"].Database.WaitDurableAsync(bank.Places["north"].Database.AppliedLsn, default);
         await ((SinglePlace)bank.Places["north"]).Owner.LosePowerAsync(Survival.Everything);
         await using LostPlace lost = await LoseAsync(bank);
 
