@@ -1,5 +1,6 @@
 using Picodata.Cluster;
 using Picodata.Sql;
+using Picodata.Sql.SystemViews;
 using Picodata.Storage.Files;
 
 namespace Picodata.Server;

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql.Execution;

@@ -1,6 +1,4 @@
-using Picodata.Sql.Parsing;
-
-namespace Picodata.Sql;
+namespace Picodata.Sql.Parsing;
 
 /// <summary>What <c>pg_stat_statements</c> calls a statement. The text holds no literal and no comment.</summary>
 /// <param name="Id">A hash of the text, which is the same at all instances.</param>

@@ -201,7 +201,8 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>pico_log: an administrator's words in the log of the instance.</summary>
     void WriteLog(string text) => throw new NotSupportedException();
 
-    internal IStatementStatistics Statements => throw new NotSupportedException();
+    /// <summary>Null outside of a session.</summary>
+    internal IStatementStatistics? Statements => null;
 
     /// <summary>pg_reload_conf.</summary>
     bool Reload() => throw new NotSupportedException();

@@ -9,7 +9,7 @@ internal interface IStatementStatistics
 {
     IEnumerable<StatementTotal> Read();
 
-    /// <inheritdoc cref="StatementTotals.Reset"/>
+    /// <summary>A part of the pattern that is 0 matches everything.</summary>
     void Reset(StatementKey pattern);
 }
 
@@ -30,7 +30,7 @@ internal static class StatementRows
         """;
 
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows) =>
-        rows["pg_stat_statements"] = scan => scan.Session.Statements.Read().Select(total => Row(scan, total));
+        rows["pg_stat_statements"] = scan => scan.Session.Statements?.Read().Select(total => Row(scan, total)) ?? [];
 
     public static void Register() => AddOverloads(
         "pg_stat_statements_reset", SqlType.Void,
@@ -61,7 +61,7 @@ internal static class StatementRows
         ISystemAccess session = context.System();
         uint role = arguments.Length > 0 ? arguments.Oid(0) : 0;
         uint user = role == 0 ? 0 : session.Roles.FirstOrDefault(one => CatalogOids.Role(one.Id) == role)?.Id ?? uint.MaxValue;
-        session.Statements.Reset(
+        session.Statements!.Reset(
             new StatementKey(user, arguments.Length > 1 ? arguments.Oid(1) : 0, arguments.Length > 2 ? arguments[2].AsInt : 0));
         return Datum.Text("");
     }

@@ -1,3 +1,5 @@
+using Picodata.Sql.Parsing;
+
 namespace Picodata.Sql;
 
 /// <summary>

@@ -1,3 +1,6 @@
+using Picodata.Sql.Parsing;
+using Picodata.Sql.SystemViews;
+
 namespace Picodata.Sql;
 
 /// <summary>Adds the statements of one session to the <see cref="StatementTotals"/>. Used by one thread at a time.</summary>

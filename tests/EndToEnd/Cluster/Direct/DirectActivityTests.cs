@@ -122,6 +122,7 @@ public sealed class DirectActivityTests(DirectCluster cluster)
     {
         string t = await cluster.TableAsync(), read = $"SELECT id FROM {t} WHERE id = ";
         string counts = $"SELECT concat_ws(' ', sum(calls), sum(rows), count(*)) FROM pg_stat_statements WHERE query = '{read}$1'";
+        await cluster.AtHomeAsync($"INSERT INTO {t} (id) VALUES ({cluster.OtherKeys[0]}), ({cluster.HomeKey})");
         await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
         await cluster.UntilDirectAsync(client, read + Key);
         await cluster.AtHomeAsync("SELECT pg_stat_statements_reset()");

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.SystemViews;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
