@@ -7,7 +7,7 @@ internal readonly record struct ColumnTerm(
     int Ordinal, ComparisonOperator Operator, BoundExpression Value, IReadOnlyList<BoundExpression>? In, bool IsArray,
     BoundExpression Source)
 {
-    /// <summary>Of a row comparison: the columns and values behind this one.</summary>
+    /// <summary>Of a row comparison: the columns and values after this one.</summary>
     public (int Ordinal, BoundExpression Value)[]? Further { get; init; }
 }
 

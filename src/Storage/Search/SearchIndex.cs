@@ -23,8 +23,6 @@ internal sealed unsafe class SearchIndex(
     /// <summary>The time of a failure that more <c>memtx_memory</c> would not cure, such as a full heap; otherwise 0.</summary>
     private long failedAt;
 
-    public RowTree Table => table;
-
     /// <summary>True while it waits for the background thread. Guarded by the lock of <see cref="SearchIndexes"/>.</summary>
     public bool IsQueued { get; set; }
 

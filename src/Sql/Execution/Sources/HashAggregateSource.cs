@@ -4,14 +4,14 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql.Execution;
 
 /// <summary>
-/// Groups by a hash table, and gives the groups in the order of their first rows. Without keys there is always one group.
+/// Groups by a hash table, and gives its groups in the order of their first rows. Without keys there is always one group.
 /// When the statement's memory is short, the table stops growing. Further rows are sorted by their groups, which are then finished in turn.
 /// </summary>
 internal sealed class HashAggregateSource(AggregationShape shape, RowSource input, ExecutionContext context) : RowSource(shape.Width)
 {
     private const int GroupOverhead = 96, StateOverhead = 112;
 
-    /// <summary>The number of every group that is not in the table. It sorts behind the others.</summary>
+    /// <summary>The number of every group that is not in the table. It sorts after the others.</summary>
     private const int Unlisted = int.MaxValue;
 
     private readonly List<Group?> groups = [];

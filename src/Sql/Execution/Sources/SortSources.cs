@@ -41,7 +41,7 @@ internal class SortSource(RowSource input, SortOrder order, ExecutionContext con
 
     protected virtual IEnumerable<SortEntry> Read() => SortWithRest([]);
 
-    /// <summary>Sorts the rest of the input, behind some rows that were read before.</summary>
+    /// <summary>Sorts the rows that were read before together with the rest of the input.</summary>
     protected IEnumerable<SortEntry> SortWithRest(List<SortEntry> before)
     {
         ordering = new RowOrdering(order, Account, context);
@@ -88,7 +88,7 @@ internal sealed class TopNSource(RowSource input, SortOrder order, Evaluator cou
             if (heap.Count < most)
             {
                 heap.Add(new SortEntry(KeptRows.Take(Input), keys, place));
-                Account.Charge(StatementMemory.SizeOf(heap[^1].Row) + 48 + (keys.Length * 24));
+                Account.Charge(RowOrdering.SizeOf(heap[^1].Row, keys));
                 if (SpillFile.IsNeeded(Context, Account.Charged))
                 {
                     Account.ReleaseAll();

@@ -165,7 +165,7 @@ internal sealed class WindowPartition : IWindowRows
         return mark < 0 ? 0 : mark > groups ? Count : peers.Starts[(int)mark];
     }
 
-    /// <summary>RANGE with an offset: moves a bound on to the first row within the distance, or to the first row behind it.</summary>
+    /// <summary>RANGE with an offset: moves a bound on to the first row within the distance, or to the first row beyond it.</summary>
     private void Advance(int row, ref int bound, FrameBoundKind kind, in Datum offset, bool isStart)
     {
         Datum key = rows[row][^1];

@@ -8,7 +8,7 @@ internal sealed record WindowShape(Evaluator[] PartitionBy, SortKeyShape[] Order
 {
     public Evaluator[] Keys { get; } = [.. PartitionBy, .. OrderBy.Select(key => key.Value)];
 
-    /// <summary>The values that are kept behind each row: the arguments of all calls, then the key that a RANGE frame measures.</summary>
+    /// <summary>The values that are appended to each row: the arguments of all calls, then the key that a RANGE frame measures.</summary>
     public Evaluator[] Kept { get; } =
     [
         .. Calls.SelectMany(call => call.Arguments),

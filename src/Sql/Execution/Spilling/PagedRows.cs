@@ -31,7 +31,7 @@ internal sealed class PagedRows(int width, ExecutionContext context) : IDisposab
         {
             Page page = row >= open.Start ? open
                 : lastRead is { Values: not null } last && (uint)(row - last.Start) < last.Count ? last
-                : lastRead = Load(starts.BinarySearch(row) is var found and >= 0 ? found : ~starts.BinarySearch(row) - 1);
+                : lastRead = Load(PageOf(row));
             return page.Values.AsSpan((row - page.Start) * width, width);
         }
     }
@@ -68,6 +68,12 @@ internal sealed class PagedRows(int width, ExecutionContext context) : IDisposab
     }
 
     public void Dispose() => Clear();
+
+    private int PageOf(int row)
+    {
+        int found = starts.BinarySearch(row);
+        return found >= 0 ? found : ~found - 1;
+    }
 
     private Page Load(int number)
     {

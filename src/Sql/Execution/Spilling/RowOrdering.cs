@@ -20,10 +20,13 @@ internal sealed class RowOrdering(SortOrder order, MemoryAccount account, Execut
     private List<SpilledRun>? runs;
     private long held;
 
+    /// <summary>The bytes that are charged for a row that waits to be sorted.</summary>
+    public static long SizeOf(Datum[] row, Datum[] keys) => StatementMemory.SizeOf(row) + BytesOfEntry + (keys.Length * BytesOfKey);
+
     /// <summary>Takes both arrays over.</summary>
     public void Add(Datum[] row, Datum[] keys)
     {
-        long bytes = StatementMemory.SizeOf(row) + BytesOfEntry + (keys.Length * BytesOfKey);
+        long bytes = SizeOf(row, keys);
         held += bytes;
         account.Charge(bytes);
         entries.Add(new SortEntry(row, keys, entries.Count));

@@ -100,7 +100,7 @@ internal sealed class SpilledJoin : IDisposable
         }
     }
 
-    /// <summary>Goes on to the right rows with a key. Returns false when none are left behind these.</summary>
+    /// <summary>Goes on to the right rows with a key. Returns false when no rows follow these.</summary>
     private bool ReadPartners(IEnumerator<SortEntry> others, Datum[] key)
     {
         EndPartners(key);

@@ -57,11 +57,14 @@ internal sealed class RangeTerms : SearchClass
             "<<" or "&<" => Overlapping(0, sign == "<<" ? first : last),
             ">>" or "&>" => Overlapping(sign == ">>" ? last : first, ulong.MaxValue),
             "-|-" => TermQuery.Any([Overlapping(first, first), Overlapping(last, last)]),
-            _ when parts.Length > MostParts => TermQuery.Any([Overlapping(first, last), sign == "<@" ? empty : TermQuery.Any([])]),
-            _ => TermQuery.Any([
-                .. parts.Select(part => Overlapping(PointOf(part.Lower), PointOf(part.Upper))), sign == "<@" ? empty : TermQuery.Any([])]),
+            "<@" => TermQuery.Any([OverlappingAny(parts), empty]),
+            _ => OverlappingAny(parts),
         };
     }
+
+    private static TermQuery? OverlappingAny(RangePart[] parts) => parts.Length > MostParts
+        ? Overlapping(PointOf(parts[0].Lower), PointOf(parts[^1].Upper))
+        : TermQuery.Any(parts.Select(part => Overlapping(PointOf(part.Lower), PointOf(part.Upper))));
 
     private static TermQuery? Overlapping(ulong first, ulong last) => TermQuery.Any(Enumerable.Range(0, EmptyLevel).Select(level =>
     {

@@ -86,7 +86,7 @@ internal static partial class DocumentParser
     }
 
     /// <summary>
-    /// Finds the words and spaces of ordinary prose, which cannot be any other of the <see cref="Choices"/>. Those take ten times as long.
+    /// Finds the words and spaces of ordinary prose, which cannot be any other of the <see cref="Choices"/>. Trying those is slow.
     /// The length is 0 for everything else.
     /// </summary>
     private static (int Length, bool IsWord) PlainToken(ReadOnlySpan<char> rest)
