@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// Columns as entries of <c>_space.format</c>. Besides <c>name</c>, <c>type</c> and <c>is_nullable</c> an entry of ours carries keys that
 /// stock Tarantool ignores: <c>pg_type</c> (<see cref="SqlType.StoredName"/>), <c>pg_typmod</c>, <c>hidden</c>, <c>default_expr</c> (SQL text),
-/// <c>identity</c> (<c>a</c> always, <c>d</c> by default), <c>generated_expr</c> (SQL text).
+/// <c>identity</c> (<c>a</c> always, <c>d</c> by default), <c>generated_expr</c> (SQL text), and the keys of a <see cref="MissingValue"/>.
 /// </summary>
 internal static class ColumnFormat
 {
@@ -18,14 +18,15 @@ internal static class ColumnFormat
     public static void Write(MsgPackWriter row, ColumnDef column)
     {
         int keys = 3 + (column.IsForeign ? 0 : 1) + (column.TypeModifier >= 0 ? 1 : 0) + (column.IsHidden ? 1 : 0)
-            + (column.DefaultText is null ? 0 : 1) + (column.GeneratedText is null ? 0 : 1) + (column.Identity == IdentityKind.None ? 0 : 1);
+            + (column.DefaultText is null ? 0 : 1) + (column.GeneratedText is null ? 0 : 1) + (column.Identity == IdentityKind.None ? 0 : 1)
+            + (column.Missing is null ? 0 : 2);
         row.WriteMapHead(keys);
         row.WriteString("name");
         row.WriteString(column.Name);
         row.WriteString("type");
         row.WriteString(Name(column.FieldType));
         row.WriteString("is_nullable");
-        row.WriteBoolean(column.IsNullable);
+        row.WriteBoolean(column.IsNullableInFiles);
         if (!column.IsForeign)
         {
             row.WriteString("pg_type");
@@ -61,6 +62,14 @@ internal static class ColumnFormat
             row.WriteString("identity");
             row.WriteString(column.Identity == IdentityKind.Always ? "a" : "d");
         }
+
+        if (column.Missing is { } missing)
+        {
+            row.WriteString(MissingValue.FormatKey);
+            row.WriteBinary(missing.Bytes);
+            row.WriteString(MissingValue.NotNullKey);
+            row.WriteBoolean(!column.IsNullable);
+        }
     }
 
     /// <summary>A dropped column does not keep a type of a user alive, and so does not use it any more. Nor does a spare key field, once the type is gone.</summary>
@@ -77,6 +86,7 @@ internal static class ColumnFormat
             Ordinal = ordinal,
             FieldType = field.Type,
             IsForeign = true,
+            Missing = field.Missing,
         };
         if (field.Extra.IsEmpty)
         {

@@ -66,6 +66,19 @@ public sealed record ColumnDef(string Name, SqlType Type)
     /// <see cref="FieldType"/> says.
     /// </summary>
     public bool IsForeign { get; init; }
+
+    /// <summary>The value in rows that are older than the column; null for NULL.</summary>
+    public MissingValue? Missing { get; init; }
+
+    /// <summary>The MessagePack that stands for the field in a row that ends before it.</summary>
+    public ReadOnlySpan<byte> AbsentField => Missing is null ? [0xc0] : Missing.Bytes;
+
+    /// <summary>What the files say. Tarantool takes an absent field for NULL.</summary>
+    public bool IsNullableInFiles => IsNullable || Missing is not null;
+
+    /// <summary>The MessagePack of the column's value in a stored row.</summary>
+    public ReadOnlySpan<byte> FieldIn(scoped ref Types.TupleReader row) =>
+        row.Raw(Ordinal) is { IsEmpty: false } stored ? stored : AbsentField;
 }
 
 /// <summary>What kind of relation a name stands for; the letters are pg_class.relkind's.</summary>
@@ -182,7 +195,7 @@ public sealed class TableIndex
     /// <summary>True when it was made for a UNIQUE constraint, not by CREATE UNIQUE INDEX.</summary>
     public bool IsConstraint { get; init; }
 
-    /// <summary>False for kinds that cannot be scanned in order by us (RTREE, BITSET, parts with JSON paths).</summary>
+    /// <summary>False for kinds that cannot be scanned in order by us (RTREE, BITSET, parts with JSON paths), and for an invalid one.</summary>
     public bool IsUsable { get; init; } = true;
 }
 

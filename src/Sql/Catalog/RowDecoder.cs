@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Types;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -8,7 +9,14 @@ namespace Picodata.Sql;
 /// <summary>Puts chosen fields of tuples into chosen slots of rows; walks each tuple once, as far as the last field that is wanted.</summary>
 internal sealed class RowDecoder
 {
-    private readonly record struct Step(int Field, int Slot, ColumnCodec Codec);
+    private readonly record struct Step(int Field, int Slot, ColumnCodec Codec, MissingValue? Missing)
+    {
+        public Datum ReadMissing()
+        {
+            var reader = new MsgPackReader(Missing!.Bytes);
+            return Codec.Read(ref reader);
+        }
+    }
 
     private readonly Step[] steps;
 
@@ -23,7 +31,7 @@ internal sealed class RowDecoder
         new(ordinals.Distinct().Select(ordinal => StepOf(table, ordinal, ordinal)));
 
     private static Step StepOf(TableDef table, int ordinal, int slot) =>
-        new(table.Columns[ordinal].Ordinal, slot, TableCodecs.Of(table.Columns[ordinal]));
+        new(table.Columns[ordinal].Ordinal, slot, TableCodecs.Of(table.Columns[ordinal]), table.Columns[ordinal].Missing);
 
     public bool IsEmpty => steps.Length == 0;
 
@@ -31,7 +39,7 @@ internal sealed class RowDecoder
     public (RowDecoder Wanted, RowDecoder Others) Split(IReadOnlySet<int> slots) =>
         (new RowDecoder(steps.Where(step => slots.Contains(step.Slot))), new RowDecoder(steps.Where(step => !slots.Contains(step.Slot))));
 
-    /// <summary>Fills the slots of a row from a tuple; fields behind its end are NULL.</summary>
+    /// <summary>Fills the slots of a row from a tuple; fields after its end have their missing values.</summary>
     public void Decode(ReadOnlySpan<byte> tuple, Datum[] row)
     {
         if (steps.Length == 0)
@@ -46,7 +54,7 @@ internal sealed class RowDecoder
         {
             if (step.Field >= count)
             {
-                row[step.Slot] = default;
+                row[step.Slot] = step.Missing is null ? default : step.ReadMissing();
                 continue;
             }
 

@@ -37,14 +37,16 @@ internal static class SpaceRows
     /// <summary>[space, id, name, type, {unique}, parts].</summary>
     public static ReadOnlyMemory<byte> Index(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
-        RowBuilder row = new RowBuilder(6).Number(spaceId).Number(id).Text(name).Text("tree").Map(nullsAreEqual ? 2 : 1).Text("unique").Bool(isUnique);
-        if (nullsAreEqual)
+        RowBuilder row = new RowBuilder(6).Number(spaceId).Number(id).Text(name).Text("tree");
+        row.Map(nullsAreEqual || isPartial ? 2 : 1).Text("unique").Bool(isUnique);
+        if (nullsAreEqual || isPartial)
         {
-            row.Text("dimension").Number(isPartial ? IndexDef.EqualNullsInPartial : IndexDef.EqualNulls);
+            long flags = !nullsAreEqual ? IndexDef.Partial : isPartial ? IndexDef.EqualNullsInPartial : IndexDef.EqualNulls;
+            row.Text("dimension").Number(flags);
         }
 
         // Tarantool reads all parts in the form of the first one
-        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullable);
+        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullableInFiles);
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
@@ -70,8 +72,9 @@ internal static class SpaceRows
             return;
         }
 
-        row.Map(2 + (column.IsNullable ? 1 : 0) + (part.Descending ? 1 : 0)).Text("field").Number(part.Ordinal).Text("type").Text(type);
-        if (column.IsNullable)
+        row.Map(2 + (column.IsNullableInFiles ? 1 : 0) + (part.Descending ? 1 : 0));
+        row.Text("field").Number(part.Ordinal).Text("type").Text(type);
+        if (column.IsNullableInFiles)
         {
             row.Text("is_nullable").Bool(true);
         }

@@ -27,6 +27,10 @@ internal static class IndexMatching
     public static bool NeedsReverse(BoundTableSource table, OrderWish wish, List<ColumnTerm> terms) =>
         IsPrimaryOrder(table, wish, terms, out bool reverse) && reverse;
 
+    /// <summary>True when a scan of the index can find every row that the terms select. A partial one needs its predicate's term.</summary>
+    public static bool HasAllRows(TableIndex index, List<ColumnTerm> terms) =>
+        index.IsUsable && (!index.IsPartial || FindEqual(terms, index.Parts[0].Ordinal) >= 0);
+
     public static Access? FindPoint(TableDef table, List<ColumnTerm> terms)
     {
         foreach (TableIndex index in table.Indexes)

@@ -42,7 +42,7 @@ public sealed partial class Planner
         };
         foreach (TableIndex index in table.Table.Indexes)
         {
-            if (index.IsUsable && (table.IndexedBy is null || table.IndexedBy == index))
+            if (IndexMatching.HasAllRows(index, terms) && (table.IndexedBy is null || table.IndexedBy == index))
             {
                 Access candidate = IndexAccess(table, index, terms, conditions, wish, rows, passing);
                 if (candidate.Cost < best.Cost || table.IndexedBy == index)

@@ -63,7 +63,12 @@ internal static class DefinitionReader
             }
 
             bool nullsAreEqual = dimension is IndexDef.EqualNulls or IndexDef.EqualNullsInPartial;
-            return new IndexDef(space, id, name, kind, isUnique || id == 0, parts) { Tuple = tuple.ToArray(), NullsAreEqual = nullsAreEqual };
+            return new IndexDef(space, id, name, kind, isUnique || id == 0, parts)
+            {
+                Tuple = tuple.ToArray(),
+                NullsAreEqual = nullsAreEqual,
+                IsPartial = id != 0 && dimension is IndexDef.Partial or IndexDef.EqualNullsInPartial,
+            };
         }
         catch (InvalidDataException e)
         {
@@ -174,7 +179,8 @@ internal static class DefinitionReader
     {
         string? name = null;
         FieldType type = FieldType.Any;
-        bool isNullable = false;
+        bool isNullable = false, isNotNull = false;
+        MissingValue? missing = null;
         var extra = new MsgPackWriter();
         int extras = 0;
         for (int left = reader.ReadMapHead(); left > 0; left--)
@@ -191,6 +197,12 @@ internal static class DefinitionReader
                 case "is_nullable":
                     isNullable = reader.ReadBoolean();
                     break;
+                case MissingValue.FormatKey when reader.PeekKind() == MsgPackKind.Binary:
+                    missing = ReadMissing(reader.ReadBinary());
+                    break;
+                case MissingValue.NotNullKey when reader.PeekKind() == MsgPackKind.Boolean:
+                    isNotNull = reader.ReadBoolean();
+                    break;
                 default:
                     extra.WriteString(key);
                     extra.WriteRaw(reader.ReadRaw());
@@ -206,7 +218,18 @@ internal static class DefinitionReader
             map.WriteRaw(extra.WrittenSpan);
         }
 
-        return new FieldDef(name ?? throw new InvalidDataException("a field of the format has no name"), type, isNullable, map.ToArray());
+        return name is null
+            ? throw new InvalidDataException("a field of the format has no name")
+            : new FieldDef(name, type, isNullable && !(isNotNull && missing is not null), map.ToArray()) { Missing = missing };
+    }
+
+    /// <summary>The value is later read without bounds, as rows are.</summary>
+    private static MissingValue ReadMissing(ReadOnlySpan<byte> value)
+    {
+        var reader = new MsgPackReader(value);
+        return reader.TrySkip() && reader.AtEnd
+            ? new MissingValue(value)
+            : throw new InvalidDataException("the missing value of a field is not one MessagePack value");
     }
 
     private static void ReadIndexOptions(ref MsgPackReader reader, ref bool isUnique, ref bool isFunctional, ref long dimension)

@@ -13,7 +13,11 @@ public enum IndexKind : byte { Tree, Hash, Rtree, Bitset }
 
 /// <summary>One entry of a space's format.</summary>
 /// <param name="Extra">The entry's other keys as MessagePack map bytes (default, collation, ...), kept for the files; may be empty.</param>
-public sealed record FieldDef(string Name, FieldType Type, bool IsNullable, ReadOnlyMemory<byte> Extra = default);
+public sealed record FieldDef(string Name, FieldType Type, bool IsNullable, ReadOnlyMemory<byte> Extra = default)
+{
+    /// <summary>Null if a row without this field has NULL there.</summary>
+    public MissingValue? Missing { get; init; }
+}
 
 /// <summary>One part of a key. Field counts from 0. NULL sorts lowest. Path is a JSON path inside the field or null.</summary>
 public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false, bool Descending = false, uint Collation = 0, string? Path = null)
@@ -26,10 +30,13 @@ public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false,
 public sealed record IndexDef(uint SpaceId, uint Id, string Name, IndexKind Kind, bool IsUnique, IReadOnlyList<KeyPart> Parts)
 {
     /// <summary>
-    /// Values of the option <c>dimension</c> that stand for <see cref="NullsAreEqual"/>; with the second, a NULL in the first part is exempt.
+    /// Values of the option <c>dimension</c> that stand for <see cref="NullsAreEqual"/>, for both flags, and for <see cref="IsPartial"/>.
     /// Tarantool refuses options and fields of <c>_index</c> that it does not know, and heeds this one for R-trees only.
     /// </summary>
-    public const long EqualNulls = -1, EqualNullsInPartial = -2;
+    public const long EqualNulls = -1, EqualNullsInPartial = -2, Partial = -3;
+
+    /// <summary>Rows with NULL in the first part are not in the index.</summary>
+    public bool IsPartial { get; init; }
 
     /// <summary>Keys with NULL conflict as others do.</summary>
     public bool NullsAreEqual { get; init; }

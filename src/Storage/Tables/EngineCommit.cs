@@ -188,7 +188,7 @@ internal sealed unsafe partial class Engine
             space.State.RowBytes -= RowArena.BlockSize(RowArena.Length(old));
         }
 
-        space.State.RowBytes += RowArena.BlockSize(RowArena.Length(row));
+        space.State.Add(row);
         space.State.Writes++;
         SpaceIndex[] indexes = space.Indexes;
         for (int i = 1; i < indexes.Length; i++)

@@ -30,7 +30,7 @@ internal sealed unsafe partial class Engine
             throw new RowApplyException($"one row per key in table {spaceId} (\"{space.Def.Name}\")", "a second row with the same primary key");
         }
 
-        space.State.RowBytes += RowArena.BlockSize(tuple.Length);
+        space.State.Add(row);
         if (spaceId is SystemSpaces.Space or SystemSpaces.Index)
         {
             RecoverSchema(spaceId, tuple, isDelete: false);

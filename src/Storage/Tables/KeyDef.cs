@@ -63,6 +63,9 @@ internal sealed unsafe class KeyDef
     /// <summary>True when the own parts without NULL may occur once only.</summary>
     public bool IsUnique { get; }
 
+    /// <inheritdoc cref="IndexDef.IsPartial"/>
+    public bool IsPartial { get; private init; }
+
     private bool NullsAreEqual { get; init; }
 
     /// <summary>True when the key is the beginning of the row, so that a key is a (short) row and the reverse.</summary>
@@ -81,7 +84,10 @@ internal sealed unsafe class KeyDef
     /// <param name="primary">The primary index; <paramref name="index"/> itself for the primary.</param>
     public static KeyDef Create(SpaceDef space, IndexDef index, IndexDef primary)
     {
-        var parts = index.Parts.Select(part => new Part(part, index.Id != 0 && IsNullable(space, part))).ToList();
+        var parts = index.Parts.Select(part => new Part(part, index.Id != 0 && IsNullable(space, part))
+        {
+            Missing = space.Format.ElementAtOrDefault(part.Field)?.Missing,
+        }).ToList();
         bool canRepeat = !index.IsUnique || parts.Any(part => part.IsNullable);
         if (index.Id != 0 && canRepeat)
         {
@@ -94,11 +100,21 @@ internal sealed unsafe class KeyDef
             }
         }
 
-        return new KeyDef([.. parts], index.Parts.Count, index.IsUnique || index.Id == 0) { NullsAreEqual = index.NullsAreEqual };
+        return new KeyDef([.. parts], index.Parts.Count, index.IsUnique || index.Id == 0)
+        {
+            NullsAreEqual = index.NullsAreEqual,
+            IsPartial = index.IsPartial,
+        };
     }
 
     /// <summary>True when trees of both definitions hold the same rows in the same order.</summary>
-    public bool OrdersAs(KeyDef other) => IsUnique == other.IsUnique && NullsAreEqual == other.NullsAreEqual && Own == other.Own && parts.AsSpan().SequenceEqual(other.parts);
+    public bool OrdersAs(KeyDef other) =>
+        (IsUnique, NullsAreEqual, IsPartial, Own) == (other.IsUnique, other.NullsAreEqual, other.IsPartial, other.Own)
+        && parts.AsSpan().SequenceEqual(other.parts);
+
+    /// <summary>True for a row that a partial index does not hold.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public bool LeavesOut(byte* tuple) => IsPartial && IsNull(FieldOf(tuple, in parts[0]));
 
     public Probe ProbeRow(byte* tuple, int count) =>
         new() { Bytes = tuple, Parts = count, Hint = count == 0 ? 0 : HintOf(tuple) };
@@ -348,7 +364,12 @@ internal sealed unsafe class KeyDef
     private static byte* FieldOf(byte* tuple, in Part part)
     {
         byte* value = RawTuple.Field(tuple, part.Field);
-        return part.Path is null || value == null ? value : part.Path.Find(value);
+        if (value == null)
+        {
+            return part.Missing is { } missing && part.Path is null ? missing.Address : null;
+        }
+
+        return part.Path is null ? value : part.Path.Find(value);
     }
 
     private ulong HintOfValue(byte* value) => HintOfValue(value, in parts[0]);
@@ -511,7 +532,10 @@ internal sealed unsafe class KeyDef
 
         public JsonPath? Path { get; }
 
+        public MissingValue? Missing { get; init; }
+
         public bool Equals(Part other) => Field == other.Field && Type == other.Type && IsNullable == other.IsNullable
+            && Equals(Missing, other.Missing)
             && ExcludesNull == other.ExcludesNull && Descending == other.Descending && Collation == other.Collation && Path?.Text == other.Path?.Text;
 
         public override bool Equals(object? other) => other is Part part && Equals(part);

@@ -79,13 +79,14 @@ public static unsafe class RowFields
         }
     }
 
-    /// <summary>Finds a field that some rows may lack: for those a nil.</summary>
-    public static void Find(ReadOnlySpan<long> rows, int field, Span<long> fields)
+    /// <summary>Finds a field that some rows may lack: for those its missing value, or else a nil. <see cref="NoRow"/> has a nil.</summary>
+    public static void Find(ReadOnlySpan<long> rows, int field, MissingValue? missing, Span<long> fields)
     {
+        long absent = missing is null ? NoField : (long)missing.Address;
         for (int i = 0; i < rows.Length; i++)
         {
             byte* at = RawTuple.Field((byte*)rows[i], field);
-            fields[i] = at == null ? NoField : (long)at;
+            fields[i] = at != null ? (long)at : rows[i] == NoRow ? NoField : absent;
         }
     }
 

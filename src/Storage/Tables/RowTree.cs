@@ -122,8 +122,14 @@ internal sealed unsafe partial class RowTree
     public nint FindRow(byte* tuple) => Find(Root, Key, Key.ProbeRow(tuple, Key.Count));
 
     /// <summary>Adds a row; when its key is there already, returns that row and changes nothing.</summary>
+    /// <remarks>A partial index ignores a row that it leaves out.</remarks>
     public nint Insert(nint row)
     {
+        if (Key.LeavesOut(RowArena.Data(row)))
+        {
+            return 0;
+        }
+
         Probe probe = Key.ProbeRow(RowArena.Data(row), Key.Count);
         if (Root == 0)
         {

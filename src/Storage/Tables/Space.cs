@@ -39,7 +39,18 @@ internal sealed class SpaceState(uint id)
     /// <summary>Rows that commits have put or deleted since the start.</summary>
     public long Writes { get; set; }
 
+    /// <summary>No committed row has more fields.</summary>
+    public int MostFields { get; private set; }
+
     public TableLock Lock { get; } = new();
+
+    /// <summary>Counts a row that enters the table.</summary>
+    public unsafe void Add(nint row)
+    {
+        byte* data = RowArena.Data(row);
+        MostFields = Math.Max(MostFields, (int)RawTuple.ArrayHead(ref data));
+        RowBytes += RowArena.BlockSize(RowArena.Length(row));
+    }
 }
 
 /// <summary>

@@ -41,7 +41,13 @@ internal sealed unsafe partial class RowTree
     /// </summary>
     public (nint First, nint Second) Build(nint[] rows, int threads = 1)
     {
-        using var sorted = new RowSort(Key, rows, threads);
+        nint[] held = Key.IsPartial ? Array.FindAll(rows, row => !Key.LeavesOut(RowArena.Data(row))) : rows;
+        if (held.Length == 0)
+        {
+            return default;
+        }
+
+        using var sorted = new RowSort(Key, held, threads);
         (nint First, nint Second) conflict = sorted.Sort();
         if (conflict.First == 0)
         {
@@ -49,6 +55,13 @@ internal sealed unsafe partial class RowTree
         }
 
         return conflict;
+    }
+
+    /// <summary>Fills an empty tree with the nodes of another of the same order. Neither tree is the engine's yet.</summary>
+    public void TakeNodesOf(RowTree other)
+    {
+        (Count, NodeCount) = (other.Count, other.NodeCount);
+        Root = other.TakeNodes();
     }
 
     /// <summary>Rows below a root of this tree in order, for building others.</summary>

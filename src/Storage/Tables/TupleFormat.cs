@@ -28,7 +28,7 @@ internal sealed class TupleFormat
         for (int i = 0; i < fields; i++)
         {
             rules[i] = i < space.Format.Count
-                ? new Rule(space.Format[i].Name, space.Format[i].Type, space.Format[i].IsNullable)
+                ? new Rule(space.Format[i].Name, space.Format[i].Type, space.Format[i].IsNullable, space.Format[i].Missing is not null)
                 : new Rule($"field {i + 1}", FieldType.Any, true);
         }
 
@@ -43,24 +43,23 @@ internal sealed class TupleFormat
 
         for (int i = 0; i < fields; i++)
         {
-            leastCount = rules[i].IsNullable ? leastCount : i + 1;
+            leastCount = rules[i].IsRequired ? i + 1 : leastCount;
         }
     }
 
     /// <summary>True when rows that fit <paramref name="old"/> may not fit this one.</summary>
-    public bool IsNarrowerThan(TupleFormat old)
+    /// <param name="mostFields">None of the rows has more fields.</param>
+    public bool IsNarrowerThan(TupleFormat old, int mostFields)
     {
-        if (exactCount != old.exactCount && exactCount != 0)
+        if ((exactCount != old.exactCount && exactCount != 0) || leastCount > old.leastCount)
         {
             return true;
         }
 
-        for (int i = 0; i < rules.Length; i++)
+        for (int i = 0; i < Math.Min(rules.Length, mostFields); i++)
         {
             Rule before = i < old.rules.Length ? old.rules[i] : new Rule("", FieldType.Any, true);
-            if ((!rules[i].IsNullable && before.IsNullable)
-                || (rules[i].Type != before.Type && rules[i].Type != FieldType.Any)
-                || (rules[i].KeyType != before.KeyType && rules[i].KeyType != FieldType.Any))
+            if ((!rules[i].IsNullable && before.IsNullable) || !before.Ensures(rules[i].Type) || !before.Ensures(rules[i].KeyType))
             {
                 return true;
             }
@@ -110,7 +109,7 @@ internal sealed class TupleFormat
     {
         if (count < leastCount)
         {
-            int missing = Array.FindIndex(rules, count, rule => !rule.IsNullable);
+            int missing = Array.FindIndex(rules, count, rule => rule.IsRequired);
             return WrongField(missing, isNull: true);
         }
 
@@ -145,9 +144,16 @@ internal sealed class TupleFormat
     /// <param name="Name">Name for messages.</param>
     /// <param name="Type">Type of the format.</param>
     /// <param name="IsNullable">NULL (or no field at all) is allowed.</param>
+    /// <param name="HasMissing">It has a <see cref="MissingValue"/>.</param>
     /// <param name="KeyType">Type that indexes demand.</param>
-    private readonly record struct Rule(string Name, FieldType Type, bool IsNullable, FieldType KeyType = FieldType.Any)
+    private readonly record struct Rule(
+        string Name, FieldType Type, bool IsNullable, bool HasMissing = false, FieldType KeyType = FieldType.Any)
     {
+        public bool IsRequired => !IsNullable && !HasMissing;
+
+        /// <summary>True when every value that the rule accepts is of this type.</summary>
+        public bool Ensures(FieldType type) => Includes(type, Type) || Includes(type, KeyType);
+
         public unsafe bool Accepts(ReadOnlySpan<byte> value)
         {
             if (value[0] == 0xc0)
@@ -157,6 +163,15 @@ internal sealed class TupleFormat
 
             return Fits(Type, value) && (KeyType == FieldType.Any || Fits(KeyType, value));
         }
+
+        private static bool Includes(FieldType wide, FieldType narrow) => wide == narrow || wide switch
+        {
+            FieldType.Any => true,
+            FieldType.Scalar => narrow is not (FieldType.Any or FieldType.Array or FieldType.Map),
+            FieldType.Number => narrow is FieldType.Integer or FieldType.Unsigned or FieldType.Double or FieldType.Decimal,
+            FieldType.Integer => narrow == FieldType.Unsigned,
+            _ => false,
+        };
 
         private static bool Fits(FieldType type, ReadOnlySpan<byte> value)
         {

@@ -50,6 +50,9 @@ public sealed unsafe partial class Transaction
     /// <summary>True when the statement's view, if it has one already, shows all that is committed in a table: for who has locked the table and goes by all of its rows.</summary>
     public bool SeesAll(uint spaceId) => view is null || engine.Catalog.Find(spaceId) is not { } space || space.State.LastLsn <= View.Lsn;
 
+    /// <summary>False when no committed row of a locked table is long enough to have this field.</summary>
+    public bool MayHaveField(uint spaceId, int field) => CurrentSpace(spaceId)?.State.MostFields > field;
+
     /// <summary>Empties a table (needs Exclusive); logged as Tarantool's TRUNCATE.</summary>
     public WriteResult Truncate(uint spaceId)
     {
@@ -323,13 +326,14 @@ public sealed unsafe partial class Transaction
     /// <summary>Rows must fit a format that became narrower.</summary>
     private void CheckRows(Space after, Space before, SpaceOverlay? overlay)
     {
-        if (!after.Format.IsNarrowerThan(before.Format) || before.Primary is not { } primary)
+        if (!after.Format.IsNarrowerThan(before.Format, int.MaxValue) || before.Primary is not { } primary)
         {
             return;
         }
 
         using ReadView source = engine.OpenReadView();
-        using var rows = new MergedCursor(primary.Key, source.RootOf(primary), overlay?.Touched.Root ?? 0, null, 0, KeyRange.All, descending: false);
+        nint committed = after.Format.IsNarrowerThan(before.Format, before.State.MostFields) ? source.RootOf(primary) : 0;
+        using var rows = new MergedCursor(primary.Key, committed, overlay?.Touched.Root ?? 0, null, 0, KeyRange.All, descending: false);
         while (rows.MoveNext())
         {
             after.Format.Check(rows.Current);

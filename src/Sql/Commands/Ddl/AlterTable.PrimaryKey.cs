@@ -22,6 +22,13 @@ internal sealed partial class AlterTable
         IReadOnlyList<IndexPart> parts = CreateTable.Parts(key.Columns, table.Columns);
         foreach (IndexPart part in parts)
         {
+            if (table.Columns[part.Ordinal].Missing is not null)
+            {
+                // Tarantool and the hash of a bucket need a primary key's fields in every row.
+                MissingValues.Store(context, table, table.Columns[part.Ordinal]);
+                Reload();
+            }
+
             SetNotNull(part.Ordinal, true);
             Reload();
         }
@@ -113,12 +120,12 @@ internal sealed partial class AlterTable
             throw Refusal(SqlStates.DuplicateColumn, CreateTable.RowIdColumn, "has the name that a table without a primary key needs for its row id", "rename the column first");
         }
 
-        ColumnDef column = CreateTable.RowId(KeyFields.EndOfColumns(table)) with { IsNullable = true };
+        ColumnDef column = CreateTable.RowId(KeyFields.PlaceOfNewColumn(context, table)) with { IsNullable = true };
         KeyFields.PutColumn(context, table, WithSequence(column, SequenceOptions.None));
         Reload();
         ColumnCodec codec = ColumnCodec.For(column.Type);
         long count = 0;
-        WriteRowsAnew(tuple => TableRewrite.WithField(tuple, column.Ordinal, codec, Datum.Int(++count)));
+        WriteRowsAnew(tuple => FieldRewrite.WithField(table, tuple, column.Ordinal, codec, Datum.Int(++count)));
         SetNotNull(column.Ordinal, true);
         Reload();
         context.Transaction.SetSequenceValue(DropDdl.OwnedBy(context, table).First(own => own.OwnerColumnNumber == column.Ordinal + 1).SequenceId, count + 1, isCalled: false);

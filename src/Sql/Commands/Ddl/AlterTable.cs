@@ -303,7 +303,7 @@ internal sealed partial class AlterTable
             return;
         }
 
-        ColumnDef column = CreateTable.Column(context, add.Column, KeyFields.EndOfColumns(table));
+        ColumnDef column = CreateTable.Column(context, add.Column, KeyFields.PlaceOfNewColumn(context, table));
         DefaultConstraint? value = add.Column.Constraints.OfType<DefaultConstraint>().FirstOrDefault();
         IdentityConstraint? identity = add.Column.Constraints.OfType<IdentityConstraint>().FirstOrDefault();
         bool isSerial = CreateTable.IsSerial(add.Column.Type!) || identity is not null;
@@ -319,8 +319,14 @@ internal sealed partial class AlterTable
             column = WithSequence(column, identity?.Options ?? SequenceOptions.None) with { Identity = identity is null ? IdentityKind.None : identity.IsAlways ? IdentityKind.Always : IdentityKind.ByDefault };
         }
 
+        bool isFilled = false;
+        if (!isSerial && MissingValues.TryCompute(context, table, column, out MissingValue? missing))
+        {
+            (column, isFilled) = (column with { Missing = missing, IsNullable = !isNotNull || missing is null }, true);
+        }
+
         KeyFields.PutColumn(context, table, column);
-        if ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false })
+        if (!isFilled && ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false }))
         {
             Reload();
             TableRewrite.Fill(context, table, column.Ordinal, DdlExecution.OfStatement(context));
@@ -428,6 +434,7 @@ internal sealed partial class AlterTable
         context.PutTable(table, table.Name, Changed(ordinal, column => column with
         {
             Name = dropped, IsHidden = true, IsNullable = true, DefaultText = null, GeneratedText = null, Identity = IdentityKind.None, FieldType = FieldType.Any,
+            Missing = null,
         }));
     }
 
@@ -525,14 +532,7 @@ internal sealed partial class AlterTable
         while (cursor.MoveNext())
         {
             context.Evaluation.ThrowIfCancelled();
-            var reader = new Storage.Files.MsgPackReader(cursor.Current);
-            int fields = reader.ReadArrayHead();
-            for (int i = 0; i < ordinal && i < fields; i++)
-            {
-                reader.Skip();
-            }
-
-            if (ordinal >= fields || reader.NextIsNil)
+            if (new Storage.Files.MsgPackReader(FieldRewrite.FieldOf(cursor.Current, table.Columns[ordinal])).NextIsNil)
             {
                 throw HasNulls(table, table.Columns[ordinal].Name);
             }
@@ -608,7 +608,11 @@ internal sealed partial class AlterTable
             Reload();
         }
 
-        ColumnDef[] columns = [.. Changed(ordinal, column => column with { Type = type, Domain = null, FieldType = ColumnCodec.FormatType(type), TypeModifier = modifier })];
+        ColumnDef[] columns = Changed(ordinal, column => column with
+        {
+            Type = type, Domain = null, FieldType = ColumnCodec.FormatType(type), TypeModifier = modifier,
+            Missing = isSameForm ? column.Missing : null,
+        });
         context.PutTable(table, table.Name, columns);
         Array.ForEach(indexes, index => Rebuild(index, columns));
         Reload();

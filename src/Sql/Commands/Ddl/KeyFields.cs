@@ -3,7 +3,6 @@ using Picodata.Sql.Execution;
 using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql.Commands;
 
@@ -14,16 +13,23 @@ namespace Picodata.Sql.Commands;
 /// 1. Each expression has a field. A partial index has one more, its first part: true in the rows of the predicate, else NULL.
 ///    A key with NULL there is never a duplicate.
 /// 2. They stand behind the columns, so that attribute numbers have no gaps: a new column takes the place of the first of them.
+///    That rewrites the rows, so a large or spread table gets the gap instead. Clients see it as a dropped column.
 /// 3. A field that no index has as a part is spare. It holds NULL or old values of its type, and the next index or column takes it.
 /// </summary>
 internal static class KeyFields
 {
-    private const byte Nil = 0xc0;
+    private const int MostRowsToCloseGap = 10_000;
 
     /// <summary>The ordinal that a new column gets.</summary>
-    public static int EndOfColumns(TableDef table)
+    public static int PlaceOfNewColumn(DdlContext context, TableDef table)
     {
         int end = table.Columns.Count;
+        if ((context.IsSpread(table) || context.Transaction.EstimateRows(table.SpaceId) > MostRowsToCloseGap)
+            && context.MembersKnow(ClusterFeature.MissingValues))
+        {
+            return end;
+        }
+
         while (end > 0 && table.Columns[end - 1].IsKeyField)
         {
             end--;
@@ -71,7 +77,7 @@ internal static class KeyFields
         context.Reload();
     }
 
-    /// <summary>Writes the table with a new column at <see cref="EndOfColumns"/>, which is NULL in all rows.</summary>
+    /// <summary>Writes the table with a new column at <see cref="PlaceOfNewColumn"/>, which no row has a value for.</summary>
     public static void PutColumn(DdlContext context, TableDef table, ColumnDef column)
     {
         List<ColumnDef> columns = [.. table.Columns];
@@ -91,10 +97,10 @@ internal static class KeyFields
 
         context.Reload();
         SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, index is null ? [] : [to], callsRoutines: false, cleared: from);
-        Rewrite(context, table, spread, index is null ? [from] : [from, to], (tuple, output) =>
+        FieldRewrite.Run(context, table, spread, index is null ? [from] : [from, to], (tuple, output) =>
         {
             output.WriteNil();
-            output.WriteRaw(FieldOf(tuple, from));
+            output.WriteRaw(FieldRewrite.FieldOf(tuple, table.Columns[from]));
         });
         columns[from] = column;
         context.PutTable(table, table.Name, columns);
@@ -125,7 +131,7 @@ internal static class KeyFields
         using var execution = new DdlExecution(context, owner);
         RowDecoder decoder = RowDecoder.InPlace(table, read);
         ColumnCodec[] codecs = [.. fields.Select(field => TableCodecs.Of(table.Columns[field.Ordinal]))];
-        Rewrite(context, table, spread, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
+        FieldRewrite.Run(context, table, spread, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
         {
             var row = new Datum[table.Columns.Count];
             decoder.Decode(tuple, row);
@@ -150,58 +156,4 @@ internal static class KeyFields
             return new BoundParameter(column.Column, column.Type);
         }
     }
-
-    /// <summary>Gives some fields of all rows new values. No trigger fires and no constraint is asked: the columns stay as they are.</summary>
-    /// <param name="ordinals">In ascending order.</param>
-    /// <param name="compute">Writes a row's new values one after the other.</param>
-    private static void Rewrite(
-        DdlContext context, TableDef table, SpreadRows? spread, int[] ordinals, Action<ReadOnlySpan<byte>, MsgPackWriter> compute)
-    {
-        var (values, changed, key) = (new MsgPackWriter(), new MsgPackWriter(), new MsgPackWriter());
-        var updates = new RowUpdates(context.Transaction, table.SpaceId, spread);
-        using IndexCursor cursor = RowsInPlace.Scan(context, table, spread);
-        while (cursor.MoveNext())
-        {
-            context.Evaluation.ThrowIfCancelled();
-            values.Clear();
-            compute(cursor.Current, values);
-            if (!TryChange(cursor.Current, ordinals, values.WrittenSpan, changed))
-            {
-                continue;
-            }
-
-            key.Clear();
-            key.WriteArrayHead(table.PrimaryIndex!.Parts.Count);
-            foreach (IndexPart part in table.PrimaryIndex.Parts)
-            {
-                key.WriteRaw(FieldOf(cursor.Current, part.Ordinal));
-            }
-
-            updates.Add(key.WrittenSpan, changed.WrittenSpan);
-        }
-
-        updates.Flush();
-    }
-
-    /// <summary>Writes the tuple with the values in their fields; false when it has them already.</summary>
-    private static bool TryChange(ReadOnlySpan<byte> tuple, int[] ordinals, ReadOnlySpan<byte> values, MsgPackWriter output)
-    {
-        var old = new MsgPackReader(tuple);
-        var given = new MsgPackReader(values);
-        int present = old.ReadArrayHead(), count = Math.Max(present, ordinals[^1] + 1);
-        bool differs = false;
-        output.Clear();
-        output.WriteArrayHead(count);
-        for (int i = 0; i < count; i++)
-        {
-            ReadOnlySpan<byte> was = i < present ? old.ReadRaw() : [Nil];
-            ReadOnlySpan<byte> now = ordinals.Contains(i) ? given.ReadRaw() : was;
-            differs |= !now.SequenceEqual(was);
-            output.WriteRaw(now);
-        }
-
-        return differs;
-    }
-
-    private static ReadOnlySpan<byte> FieldOf(ReadOnlySpan<byte> tuple, int ordinal) => new TupleReader(tuple).Raw(ordinal) is { IsEmpty: false } field ? field : [Nil];
 }

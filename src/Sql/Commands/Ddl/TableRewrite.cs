@@ -5,7 +5,6 @@ using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql.Commands;
 
@@ -103,7 +102,7 @@ internal static class TableRewrite
         ExecutablePlan plan = Plan(context, context.Binder(Rewriting), table, new QueryStatement(new Query(null, body, [], null, null, [])));
         using var execution = new DdlExecution(context, DdlExecution.OfStatement(context));
         ColumnCodec codec = ColumnCodec.For(type);
-        ColumnCodec[] keyCodecs = [.. table.PrimaryIndex.Parts.Select(part => CodecOf(table.Columns[part.Ordinal]))];
+        ColumnCodec[] keyCodecs = [.. table.PrimaryIndex.Parts.Select(part => TableCodecs.Of(table.Columns[part.Ordinal]))];
         var rows = new List<(byte[], byte[])>();
         var writer = new TupleWriter();
         using RowSource source = plan.Execute(execution.Context).Rows!;
@@ -117,41 +116,9 @@ internal static class TableRewrite
 
             Datum fitted = CastTable.ApplyModifier(type, modifier, source.Current[0], isExplicit: false);
             MemberVersions.RequireForm(context.Transaction, codec, fitted);
-            rows.Add((key, WithField(tuple, ordinal, codec, fitted)));
+            rows.Add((key, FieldRewrite.WithField(table, tuple, ordinal, codec, fitted)));
         }
 
         return rows;
-    }
-
-    private static ColumnCodec CodecOf(ColumnDef column) => column.IsForeign ? ColumnCodec.ForForeign(column.FieldType) : ColumnCodec.For(column.Type);
-
-    /// <summary>A copy of a tuple with another value in one field, which may be behind its end.</summary>
-    public static byte[] WithField(ReadOnlySpan<byte> tuple, int ordinal, ColumnCodec codec, in Datum value)
-    {
-        var output = new MsgPackWriter(tuple.Length + 32);
-        var reader = new MsgPackReader(tuple);
-        int fields = reader.ReadArrayHead();
-        output.WriteArrayHead(Math.Max(fields, ordinal + 1));
-        for (int i = 0; i < Math.Max(fields, ordinal + 1); i++)
-        {
-            if (i == ordinal)
-            {
-                codec.Write(value, output);
-                if (i < fields)
-                {
-                    reader.Skip();
-                }
-            }
-            else if (i < fields)
-            {
-                output.WriteRaw(reader.ReadRaw());
-            }
-            else
-            {
-                output.WriteNil();
-            }
-        }
-
-        return output.ToArray();
     }
 }

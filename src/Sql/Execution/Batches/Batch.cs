@@ -107,7 +107,7 @@ internal sealed class Batch
     public long[] NewNumbers() => Keep(Worker.Buffers.RentNumbers());
 
     /// <summary>The addresses of one field of a table's rows.</summary>
-    public ReadOnlySpan<long> Field(BatchInput table, int field)
+    public ReadOnlySpan<long> Field(BatchInput table, int field, MissingValue? missing)
     {
         int nearest = Nearest(table, field);
         if (nearest < 0)
@@ -120,7 +120,7 @@ internal sealed class Batch
         long[] at = (long[])from.Buffer;
         if (field >= from.FewestFields)
         {
-            RowFields.Find(RowsOf(table).AsSpan(0, Count), field, at = NewNumbers());
+            RowFields.Find(RowsOf(table).AsSpan(0, Count), field, missing, at = NewNumbers());
             return at.AsSpan(0, Count);
         }
 

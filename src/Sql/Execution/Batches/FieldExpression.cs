@@ -12,12 +12,13 @@ internal sealed class FieldExpression(BatchInput table, ColumnDef column) : Batc
 
     private readonly ColumnCodec codec = TableCodecs.Of(column);
     private readonly int field = column.Ordinal;
+    private readonly MissingValue? missing = column.Missing;
 
     public override ColumnForm KeyForm => codec is TextColumn ? ColumnForm.Utf8 : base.KeyForm;
 
     public override BatchColumn Evaluate(Batch batch)
     {
-        ReadOnlySpan<long> fields = batch.Field(table, field);
+        ReadOnlySpan<long> fields = batch.Field(table, field, missing);
         BatchColumn values = batch.NewColumn(Kind, codec is NumericColumn ? ColumnForm.Decimal : KeyForm);
         bool isDone = codec switch
         {

@@ -189,7 +189,7 @@ internal sealed class KeyLink
         byte[] locked = [];
         while (isFound = context.TryGetLatest(Parent.SpaceId, index.Storage.Id, probe.Written, out ReadOnlySpan<byte> tuple))
         {
-            byte[] key = PendingChecks.KeyOf(tuple, Parent.PrimaryIndex!);
+            byte[] key = PendingChecks.KeyOf(tuple, Parent, Parent.PrimaryIndex!);
             if (key.AsSpan().SequenceEqual(locked))
             {
                 break;

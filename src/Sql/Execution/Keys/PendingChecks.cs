@@ -17,8 +17,6 @@ namespace Picodata.Sql.Execution;
 /// </summary>
 internal sealed class PendingChecks
 {
-    private const byte Nil = 0xc0;
-
     private readonly Dictionary<uint, bool> deferredByIndex = [];
     private List<(uint Space, byte[] Tuple)> rows = [];
     private Transaction? owner;
@@ -88,7 +86,7 @@ internal sealed class PendingChecks
                 using IndexCursor cursor = owner!.OpenCursor(space, 0, KeyRange.All, false);
                 while (cursor.MoveNext())
                 {
-                    SystemWriter.Check(owner.Delete(space, KeyOf(cursor.Current, table.PrimaryIndex!)));
+                    SystemWriter.Check(owner.Delete(space, KeyOf(cursor.Current, table, table.PrimaryIndex!)));
                 }
             }
         }
@@ -118,15 +116,14 @@ internal sealed class PendingChecks
     }
 
     /// <summary>The key that a tuple has in an index.</summary>
-    public static byte[] KeyOf(ReadOnlySpan<byte> tuple, TableIndex index)
+    public static byte[] KeyOf(ReadOnlySpan<byte> tuple, TableDef table, TableIndex index)
     {
         var reader = new TupleReader(tuple);
         var key = new TupleWriter();
         key.Begin(index.Parts.Count);
         foreach (IndexPart part in index.Parts)
         {
-            // a row that is older than the column has no field for it
-            key.WriteRaw(reader.Raw(part.Ordinal) is { IsEmpty: false } field ? field : [Nil]);
+            key.WriteRaw(table.Columns[part.Ordinal].FieldIn(ref reader));
         }
 
         return key.Written.ToArray();
@@ -176,7 +173,7 @@ internal sealed class PendingChecks
             foreach (byte[] other in others)
             {
                 // whoever is changing that row decides whether its key is free
-                if (transaction.LockRow(table.SpaceId, KeyOf(other, table.PrimaryIndex!)).Wait is { } wait)
+                if (transaction.LockRow(table.SpaceId, KeyOf(other, table, table.PrimaryIndex!)).Wait is { } wait)
                 {
                     return wait;
                 }
@@ -191,7 +188,7 @@ internal sealed class PendingChecks
         private Datum[]? Hold(byte[] tuple, out byte[] key)
         {
             key = [];
-            if (!transaction.TryGetLatest(table.SpaceId, KeyOf(tuple, table.PrimaryIndex!), out ReadOnlySpan<byte> latest))
+            if (!transaction.TryGetLatest(table.SpaceId, KeyOf(tuple, table, table.PrimaryIndex!), out ReadOnlySpan<byte> latest))
             {
                 return null;
             }
@@ -204,8 +201,8 @@ internal sealed class PendingChecks
                 return null;
             }
 
-            key = KeyOf(latest, index);
-            byte[] primary = KeyOf(latest, table.PrimaryIndex!);
+            key = KeyOf(latest, table, index);
+            byte[] primary = KeyOf(latest, table, table.PrimaryIndex!);
             if (holders.TryAdd(values, primary) || holders[values].AsSpan().SequenceEqual(primary))
             {
                 return values;

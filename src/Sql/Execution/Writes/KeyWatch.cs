@@ -17,8 +17,8 @@ internal sealed class KeyWatch
     private KeyWatch(TableDef table, PartitionRoute? route)
     {
         leaves = route is not null && table.ForeignKeys.Any(key => key.HasRootOrdinals) ? (route, table, RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count))) : null;
-        own = [.. table.ForeignKeys.Where(key => !key.IsOffAtChild).Select(key => new Side(key, [.. key.Columns], RowDecoder.ForColumns(table, key.Columns)))];
-        referring = [.. table.ReferringKeys.Where(key => !key.IsOffAtParent).Select(key => new Side(key, [.. key.ParentColumns], RowDecoder.ForColumns(table, key.ParentColumns)))];
+        own = [.. table.ForeignKeys.Where(key => !key.IsOffAtChild).Select(key => new Side(key, table, [.. key.Columns]))];
+        referring = [.. table.ReferringKeys.Where(key => !key.IsOffAtParent).Select(key => new Side(key, table, [.. key.ParentColumns]))];
     }
 
     /// <summary>Null for a table that no foreign key concerns.</summary>
@@ -100,12 +100,14 @@ internal sealed class KeyWatch
     }
 
     /// <summary>The columns that a key has in this table.</summary>
-    private sealed record Side(ForeignKey Key, int[] Ordinals, RowDecoder Decoder)
+    private sealed record Side(ForeignKey Key, TableDef Table, int[] Ordinals)
     {
+        private readonly RowDecoder decoder = RowDecoder.ForColumns(Table, Ordinals);
+
         public Datum[] ValuesOf(ReadOnlySpan<byte> tuple)
         {
             var values = new Datum[Ordinals.Length];
-            Decoder.Decode(tuple, values);
+            decoder.Decode(tuple, values);
             return values;
         }
 
@@ -116,7 +118,8 @@ internal sealed class KeyWatch
             var after = new TupleReader(tuple);
             foreach (int ordinal in Ordinals)
             {
-                if (!before.Raw(ordinal).SequenceEqual(after.Raw(ordinal)))
+                ColumnDef column = Table.Columns[ordinal];
+                if (!column.FieldIn(ref before).SequenceEqual(column.FieldIn(ref after)))
                 {
                     return true;
                 }

@@ -189,7 +189,7 @@ internal sealed class WriteTarget
             output.WriteRaw(old[from..reader.Position]);
             for (; field < ordinal; field++)
             {
-                output.WriteNil();
+                output.WriteRaw(Table.Columns[field].AbsentField);
             }
 
             MemberVersions.RequireForm(context.Transaction, codecs[ordinal], values[i]);
