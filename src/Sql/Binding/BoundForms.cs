@@ -20,12 +20,12 @@ internal static class BoundForms
 
     extension(TableDef table)
     {
-        /// <summary>The default expressions of the columns; null until they are bound.</summary>
-        public BoundExpression[]? DefaultCache
-        {
-            get => (BoundExpression[]?)table.BoundForm;
-            set => table.BoundForm = value;
-        }
+        /// <summary>The columns' defaults as they were bound in a catalog; null until then. A table may outlive its catalog.</summary>
+        public BoundExpression[]? DefaultsIn(CatalogSnapshot catalog) =>
+            table.BoundForm is BoundDefaults kept && kept.CatalogVersion == catalog.Version ? kept.Values : null;
+
+        public void KeepDefaults(CatalogSnapshot catalog, BoundExpression[] values) =>
+            table.BoundForm = new BoundDefaults(catalog.Version, values);
     }
 
     extension(StoredFunction function)
@@ -42,4 +42,6 @@ internal static class BoundForms
 
     private static Lazy<IndexExpressions> Defer(ComputedIndex index) =>
         new(() => IndexExpressions.Bind(index.Catalog, index.Table, index.Definition), LazyThreadSafetyMode.PublicationOnly);
+
+    private sealed record BoundDefaults(long CatalogVersion, BoundExpression[] Values);
 }

@@ -94,6 +94,7 @@ internal sealed class CatalogLoader
         bool hasSameTriggers = former?.Catalog.FindTableBySpace(space.Id)?.Triggers.SequenceEqual(rows.Routines.TriggersOf(CatalogOids.Table(space.Id))) == true;
         if (hasSameTypes && hasSameTriggers && FormerTable(space, extra, place) is { } same)
         {
+            NoteSequences(space, same.Columns, same.Owner, place);
             return same;
         }
 
@@ -105,15 +106,7 @@ internal sealed class CatalogLoader
         }
 
         uint owner = owners.GetValueOrDefault(space.Id, UserCatalog.Admin);
-        foreach (ColumnDef column in columns)
-        {
-            if (SequenceDefaults.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
-                && (source.Owner == owner || source.IsOwnerUnknown))
-            {
-                source.FilledSpaces.Add(space.Id);
-            }
-        }
-
+        NoteSequences(space, columns, owner, place);
         bool isOurs = columns.Exists(column => !column.IsForeign);
         Distribution distribution = distributions.GetValueOrDefault(space.Id) ?? Distribution.Global;
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier; // a backup may come from a cluster with other tiers
@@ -152,7 +145,20 @@ internal sealed class CatalogLoader
         };
     }
 
-    /// <summary>The table of the former catalog when nothing that it was made of has changed. One with defaults is made anew: they name sequences.</summary>
+    /// <summary>Tells the sequences which of the table's defaults draw from them.</summary>
+    private void NoteSequences(SpaceDef space, IReadOnlyList<ColumnDef> columns, uint owner, SchemaDef place)
+    {
+        foreach (ColumnDef column in columns)
+        {
+            if (SequenceDefaults.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
+                && (source.Owner == owner || source.IsOwnerUnknown))
+            {
+                source.FilledSpaces.Add(space.Id);
+            }
+        }
+    }
+
+    /// <summary>The table of the former catalog when nothing that it was made of has changed.</summary>
     private TableDef? FormerTable(SpaceDef space, TableExtras extra, SchemaDef place)
     {
         if (former?.Catalog.FindTableBySpace(space.Id) is not { } known || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
@@ -167,7 +173,7 @@ internal sealed class CatalogLoader
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
             && known.Replicaset == ReplicasetOf(distribution, place)
             && known.AllIndexes.All(index => index.IsBuilt && index.Computed is null)
-            && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
+            && known.Columns.All(column => !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
         if (!isSame)
         {
             return null;

@@ -9,8 +9,15 @@ internal static class ColumnDefaults
     {
         // Defaults that call stored functions are not cached. Each statement must record the calls, and inlining depends on the user.
         int called = context.Uses.StoredCalls;
-        BoundExpression[] defaults = table.DefaultCache ?? MakeDefaults(context, table);
-        table.DefaultCache = context.Uses.StoredCalls == called ? defaults : null;
+        if (table.DefaultsIn(context.Catalog) is not { } defaults)
+        {
+            defaults = MakeDefaults(context, table);
+            if (context.Uses.StoredCalls == called)
+            {
+                table.KeepDefaults(context.Catalog, defaults);
+            }
+        }
+
         return [.. defaults];
     }
 

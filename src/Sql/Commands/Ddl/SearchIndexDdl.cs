@@ -11,9 +11,7 @@ internal static class SearchIndexDdl
     /// <summary>Builds the search indexes of a new index, or tells the client why it has no effect.</summary>
     public static void Build(DdlContext context, uint spaceId, uint indexId, CreateIndexStatement statement)
     {
-        context.Reload();
-        TableDef table = context.Catalog.FindTableBySpace(spaceId)!;
-        if (table.UnbuiltIndexes.FirstOrDefault(one => one.Storage.Id == indexId) is not { } index)
+        if (context.Transaction.Schema.Space(spaceId)!.Index(indexId) is not null)
         {
             if (statement.Items.Any(item => item.OperatorClass is not null))
             {
@@ -23,6 +21,9 @@ internal static class SearchIndexDdl
             return;
         }
 
+        context.Reload();
+        TableDef table = context.Catalog.FindTableBySpace(spaceId)!;
+        TableIndex index = table.UnbuiltIndexes.Single(one => one.Storage.Id == indexId);
         SearchKey[] keys = SearchKey.Of(table, index);
         foreach (SearchKey key in keys)
         {
