@@ -115,7 +115,7 @@ public sealed partial class Coordinator
         try
         {
             home.BeginStatement();
-            while (home.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(SpreadTable.TablesLock)) is { Outcome: WriteOutcome.MustWait, Wait: { } wait })
+            while (CatalogLocks.LockWhole(home) is { } wait)
             {
                 await wait.WaitAsync(MoverLocks.ShortestWait, environment.Time, cancel).ConfigureAwait(false);
                 home.RollbackStatement();

@@ -40,6 +40,7 @@ internal sealed class CatalogLoader
         this.tiers = tiers;
         defaultTier = tiers.FirstOrDefault(one => one.IsDefault) ?? tiers[0];
         this.transaction = transaction;
+        transaction.OpenView();
         schema = transaction.Schema;
         rows = LoadedRows.Read(transaction, former);
         widened = [.. rows.WidenedKeys.Select(WidenedColumns.ColumnOf)];
@@ -76,7 +77,12 @@ internal sealed class CatalogLoader
 
         loaded.Value = catalog;
         catalog.ShareRowIds();
-        return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), rows.Extras, schema.Version) { ExtraRows = rows.ExtraRows, WidenedKeys = rows.WidenedKeys };
+        return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), rows.Extras, schema.Version)
+        {
+            ExtraRows = rows.ExtraRows,
+            WidenedKeys = rows.WidenedKeys,
+            Lsn = transaction.ViewLsn,
+        };
     }
 
     // ---- tables

@@ -23,6 +23,9 @@ internal sealed record CatalogState(
     /// <summary>By the keys of their paths: sessions with equal paths share one, and so their plans.</summary>
     private readonly ConcurrentDictionary<string, CatalogState> seen = new(StringComparer.Ordinal);
 
+    /// <summary>It shows the commits up to this LSN.</summary>
+    public long Lsn { get; init; }
+
     /// <summary>The rows that <see cref="Extras"/> were read from, to see whether they have changed.</summary>
     public IReadOnlyDictionary<uint, byte[]> ExtraRows { get; init; } = new Dictionary<uint, byte[]>();
 

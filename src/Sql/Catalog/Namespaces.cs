@@ -23,8 +23,6 @@ public sealed class Namespaces
         Add(SchemaDef.Public);
     }
 
-    internal long Version { get; set; }
-
     public IReadOnlyCollection<DatabaseDef> Databases => databases.Values;
 
     /// <summary>Those of all databases.</summary>

@@ -77,9 +77,6 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
         column.Type.Kind is DatumKind.Bool or DatumKind.Int or DatumKind.Double or DatumKind.Text or DatumKind.Bytes or DatumKind.Uuid or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp
         || column.Type.Definition is EnumType;
 
-    /// <summary>Key of the row of <c>_schema</c> whose lock is held by whoever makes, changes or drops tables.</summary>
-    public static string TablesLock => KeyFamily.LastSpaceId.Text;
-
     /// <summary>The replicasets that a map names. There are none while the table's tier has no place for rows yet.</summary>
     /// <param name="map">Its row in <c>_schema</c>: key, number of buckets, replicasets, ranges.</param>
     internal static IReadOnlyList<string> PlacesIn(ReadOnlySpan<byte> map)

@@ -32,7 +32,7 @@ public interface IShards : ISpreadAccess
 
     /// <summary>
     /// Gives a new, empty table its places, if it is placed or of another tier than the home's. The transaction that makes it holds
-    /// <see cref="SpreadTable.TablesLock"/>. False when nothing was done: <see cref="ClaimAsync"/> comes first, outside of the statement.
+    /// one of the <see cref="CatalogLocks"/>. False when nothing was done: <see cref="ClaimAsync"/> comes first, outside of the statement.
     /// </summary>
     bool TryPlace(Transaction home, SpreadTable table);
 

@@ -13,6 +13,8 @@ public sealed partial class SqlEngine : IInstance
 
     CatalogState IInstance.State => State;
 
+    CatalogWriters IInstance.CatalogWriters => committed.Writers;
+
     TimeProvider IInstance.Time => Time;
 
     bool IInstance.IsStandby => IsStandby;

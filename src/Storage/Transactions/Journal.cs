@@ -43,6 +43,12 @@ internal sealed class Journal
 
     public int Count => rows.Count;
 
+    /// <summary>The positions of the writes of <see cref="SharedCounters"/>; null for none.</summary>
+    public List<int>? Counters { get; private set; }
+
+    /// <summary>The LSN of the commit that has applied the writes; 0 before it. Guarded by the gate.</summary>
+    public long CommittedLsn { get; set; }
+
     /// <summary>Bytes of the rows and tombstones.</summary>
     public long RowBytes { get; private set; }
 
@@ -73,6 +79,9 @@ internal sealed class Journal
     /// <summary>Notes the change of the schema that the newest write means.</summary>
     public void NoteChange(PendingChange change) => (changes ??= [])[Count - 1] = change;
 
+    /// <summary>Notes that the newest write is that of a counter.</summary>
+    public void NoteCounter() => (Counters ??= []).Add(Count - 1);
+
     /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
     public void EnsureCapacity(int count)
     {
@@ -86,6 +95,7 @@ internal sealed class Journal
         JournalEntry last = this[Count - 1];
         RowBytes -= RowArena.Length(last.Row);
         changes?.Remove(Count - 1);
+        Counters?.Remove(Count - 1);
         rows.Truncate(Count - 1);
         if (runs[^1].Start == Count)
         {
@@ -99,7 +109,7 @@ internal sealed class Journal
     {
         rows.Truncate(0);
         runs.Truncate(0);
-        (changes, RowBytes) = (null, 0);
+        (changes, Counters, RowBytes) = (null, null, 0);
     }
 
     private Run RunAt(int position)

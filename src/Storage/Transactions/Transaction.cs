@@ -143,6 +143,28 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>True when what the statement reads is fixed already.</summary>
     public bool HasView => view is not null;
 
+    /// <summary>The newest commit that the statement sees. This opens its view.</summary>
+    public long ViewLsn
+    {
+        get
+        {
+            EnsureView();
+            return View.Lsn;
+        }
+    }
+
+    /// <summary>Null while the transaction is open. Then the LSN of its commit, or 0 if it has stored nothing. Any thread may ask.</summary>
+    public long? EndLsn
+    {
+        get
+        {
+            lock (engine.Gate)
+            {
+                return isOver ? journal.CommittedLsn : null;
+            }
+        }
+    }
+
     /// <summary>Fixes what the statement reads, definitions included, at this moment instead of at its first read.</summary>
     public void OpenView() => EnsureView();
 

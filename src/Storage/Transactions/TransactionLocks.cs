@@ -191,6 +191,15 @@ public sealed unsafe partial class Transaction
         return null;
     }
 
+    /// <summary>The mode in which the transaction holds the lock of a row.</summary>
+    public RowLockMode LockModeOf(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        lock (engine.Gate)
+        {
+            return engine.Locks.ModeOf(this, LockKeyOf(spaceId, primaryKey));
+        }
+    }
+
     /// <summary>Takes a lock on a whole table until the transaction ends.</summary>
     public WriteResult LockTable(uint spaceId, TableLockMode mode)
     {

@@ -53,6 +53,28 @@ public sealed unsafe partial class Transaction
     /// <summary>False when no committed row of a locked table is long enough to have this field.</summary>
     public bool MayHaveField(uint spaceId, int field) => CurrentSpace(spaceId)?.State.MostFields > field;
 
+    /// <summary>The newest value of a counter, or the transaction's own; 0 if it has no row.</summary>
+    public uint ReadCounter(string key) =>
+        TryGetLatest(SystemSpaces.Schema, SystemSpaces.SchemaKey(key), out ReadOnlySpan<byte> row) ? SharedCounters.NumberOf(row) : 0;
+
+    /// <summary>Raises one of the <see cref="SharedCounters"/>. It never conflicts with another transaction.</summary>
+    public WriteResult RaiseCounter(string key, uint number)
+    {
+        MakeRoom();
+        lock (engine.Gate)
+        {
+            BeginChange();
+            if (OverlayToWrite(SystemSpaces.Schema, out SpaceOverlay overlay) is { } wait)
+            {
+                return MustWait(wait);
+            }
+
+            Put(overlay, engine.Arena.AllocateRow(SharedCounters.Row(key, number)), JournalKind.Put);
+            journal.NoteCounter();
+            return default;
+        }
+    }
+
     /// <summary>Empties a table (needs Exclusive); logged as Tarantool's TRUNCATE.</summary>
     public WriteResult Truncate(uint spaceId)
     {

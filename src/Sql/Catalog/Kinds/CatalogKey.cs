@@ -58,9 +58,8 @@ internal sealed class CatalogKey
     /// <summary><see cref="UserCatalog"/> loads these rows.</summary>
     public static CatalogKey User { get; } = new("sql:user:");
 
-    /// <summary>One row, which counts the changes of databases and of schemas that are not temporary.</summary>
-    public static CatalogKey NamespaceVersion { get; } =
-        new("sql:namespaces", (rows, ref row) => rows.Namespaces.Version = row.Value.ReadInt64());
+    /// <summary>One row, in which 0.2.0 counts the changes of databases and schemas.</summary>
+    public static CatalogKey NamespaceVersion { get; } = new("sql:namespaces");
 
     /// <summary>One row with the last id of a type, a label or a domain's check.</summary>
     public static CatalogKey LastTypeId { get; } = new("sql:type-id");
@@ -71,13 +70,16 @@ internal sealed class CatalogKey
     /// <summary>Names the locks of deferred unique keys. No row has such a key.</summary>
     public static CatalogKey DeferredKeyLock { get; } = new("sql:key:");
 
+    /// <summary>Names the <see cref="CatalogLocks"/>. No row has such a key.</summary>
+    public static CatalogKey DdlLock { get; } = new("sql:ddl:");
+
     /// <summary>The pieces of the signed list of all definitions.</summary>
     public static CatalogKey Seal { get; } = new("sql:seal:");
 
     public static IReadOnlyList<CatalogKey> All => Keys;
 
     /// <summary>Counters, names of locks, and the seal.</summary>
-    public static IReadOnlyList<CatalogKey> OfNoKind { get; } = [NamespaceVersion, LastTypeId, LastUserId, DeferredKeyLock, Seal];
+    public static IReadOnlyList<CatalogKey> OfNoKind { get; } = [NamespaceVersion, LastTypeId, LastUserId, DeferredKeyLock, DdlLock, Seal];
 
     /// <summary>For a single row, this is the whole key.</summary>
     public string Prefix { get; }

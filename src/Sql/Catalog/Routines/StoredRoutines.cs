@@ -27,9 +27,6 @@ internal sealed class StoredRoutines
 
     public IReadOnlyList<StoredTrigger> Triggers { get; }
 
-    /// <summary>The id of the next function or procedure.</summary>
-    public uint NextFunctionId => Functions.Count == 0 ? StoredFunction.FirstId : Functions[^1].Id + 1;
-
     /// <summary>The routines of these rows, by their keys; <paramref name="former"/> when they are those.</summary>
     public static StoredRoutines Of(Dictionary<string, (byte[] Tuple, object Routine)> rows, StoredRoutines former) =>
         rows.Count == former.rows.Count && rows.All(row => former.rows.GetValueOrDefault(row.Key).Tuple == row.Value.Tuple)

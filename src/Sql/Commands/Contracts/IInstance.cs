@@ -13,6 +13,8 @@ internal interface IInstance
     /// <summary>The newest committed catalog.</summary>
     CatalogState State { get; }
 
+    CatalogWriters CatalogWriters { get; }
+
     TimeProvider Time { get; }
 
     /// <summary>True where sessions can only read.</summary>

@@ -26,7 +26,6 @@ internal sealed class CreateTable
     private IReadOnlyList<IndexPart>? key;
     private string? keyName;
     private KeyClauses? keyClauses;
-    private uint nextSequence;
 
     /// <summary>Tier of its rows; null for a global table.</summary>
     private TableTier? tier;
@@ -76,7 +75,6 @@ internal sealed class CreateTable
     private void Run(uint id)
     {
         Check();
-        nextSequence = SequenceDdl.NextId(context);
         foreach (ColumnDefinition definition in statement.Columns)
         {
             AddColumn(definition);
@@ -197,7 +195,7 @@ internal sealed class CreateTable
     private ColumnDef WithSequence(ColumnDef column, SequenceOptions options)
     {
         string sequenceName = context.FreeName(options.Name ?? $"{name}_{column.Name}_seq", taken);
-        SequenceDef sequence = SequenceDdl.Make(nextSequence++, sequenceName, context.User.Id, options);
+        SequenceDef sequence = SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options);
         sequences.Add((sequence, column.Ordinal));
         return column with { DefaultText = SequenceDefaults.NextValueText(sequenceName, context.Schema.Name) };
     }

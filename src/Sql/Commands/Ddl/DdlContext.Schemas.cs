@@ -2,15 +2,12 @@ using Picodata.Core;
 using Picodata.Sql.Deparsing;
 using Picodata.Sql.Parsing;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql.Commands;
 
 // Which schema an object is in, and texts that name objects.
 internal sealed partial class DdlContext
 {
-    private bool hasCheckedNamespaces;
-
     /// <summary>Another database than the session's, while the statement works there.</summary>
     private uint? visited;
 
@@ -106,16 +103,16 @@ internal sealed partial class DdlContext
     // ---- rows
 
     /// <summary>Writes a schema.</summary>
-    public void PutSchema(SchemaDef schema) => PutNamespace(SchemaDef.Key(schema.Oid), schema.ToRow());
+    public void PutSchema(SchemaDef schema) => PutNamespace(schema.Database, SchemaDef.Key(schema.Oid), schema.ToRow());
 
     /// <summary>Writes a database.</summary>
-    public void PutDatabase(DatabaseDef database) => PutNamespace(DatabaseDef.Key(database.Oid), database.ToRow());
+    public void PutDatabase(DatabaseDef database) => PutNamespace(database.Oid, DatabaseDef.Key(database.Oid), database.ToRow());
 
     /// <summary>Writes or, without a row, deletes a schema or a database, and loads the catalog anew.</summary>
-    public void PutNamespace(string key, ReadOnlyMemory<byte> row)
+    public void PutNamespace(uint database, string key, ReadOnlyMemory<byte> row)
     {
         MemberVersions.Require(Transaction, CatalogKind.Schema.Feature);
-        LockCatalog();
+        LockPart(database);
         if (row.IsEmpty)
         {
             Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(key));
@@ -125,20 +122,7 @@ internal sealed partial class DdlContext
             Writer.Put(SystemSpaces.Schema, RowBuilder.Key(key), row);
         }
 
-        Writer.Put(SystemSpaces.Schema, RowBuilder.Key(CatalogKey.NamespaceVersion.Prefix), new RowBuilder(2).Text(CatalogKey.NamespaceVersion.Prefix).Number(Catalog.Namespaces.Version + 1).Row());
         Reload();
-    }
-
-    /// <summary>Behind the lock of the catalog. A change of schemas alters no space, so the version of spaces does not tell of it.</summary>
-    private void CheckNamespaces()
-    {
-        if (!hasCheckedNamespaces && Writer.Read(SystemSpaces.Schema, RowBuilder.Key(CatalogKey.NamespaceVersion.Prefix)) is { } row
-            && new MsgPackReader(new Types.TupleReader(row).Raw(1)).ReadInt64() != Catalog.Namespaces.Version)
-        {
-            throw new LockWaitException(Task.CompletedTask);
-        }
-
-        hasCheckedNamespaces = true;
     }
 
     /// <summary>The schema of a relation; <see cref="Schema"/> for one that is being made.</summary>

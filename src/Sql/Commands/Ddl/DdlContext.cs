@@ -54,6 +54,11 @@ internal sealed partial class DdlContext
 
     public required Action<string, string> Notice { get; init; }
 
+    public required CatalogWriters Writers { get; init; }
+
+    /// <summary>The statement changes only temporary tables that depend on no other object.</summary>
+    public bool IsPrivate { get; set; }
+
     /// <summary>Null outside of a session.</summary>
     public ISpreadStatements? Spread { get; init; }
 
@@ -264,41 +269,58 @@ internal sealed partial class DdlContext
     /// <summary>A role by its name, or CURRENT_USER; 42704.</summary>
     public UserEntry Role(string name, int position) => name is "current_user" or "session_user" or "current_role" ? User : Gate.Users.Get(name, position);
 
-    // ---- ids
+    // ---- ids and locks
 
-    /// <summary>An id for a new space; taken from <c>max_id</c> of <c>_schema</c>, whose lock makes DDL wait for DDL.</summary>
-    public uint NewSpaceId()
+    /// <summary>An id that no space has ever had.</summary>
+    public uint NewSpaceId() => NewCountedIds(IdKind.Space, KeyFamily.LastSpaceId.Text, 1, Math.Max(
+        SystemSpaces.FirstUserSpace - 1, Transaction.Schema.Spaces.Max(space => space.Id)));
+
+    /// <summary>The first of consecutive ids that were never used. A counter in <c>_schema</c> keeps the last one.</summary>
+    public uint NewCountedIds(IdKind kind, string counter, int count, uint highest = 0)
     {
         LockCatalog();
-        uint most = SystemSpaces.FirstUserSpace - 1;
-        if (Writer.Read(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.TablesLock)) is { } row)
-        {
-            var reader = new Storage.Files.MsgPackReader(row);
-            reader.ReadArrayHead();
-            reader.Skip();
-            most = Math.Max(most, reader.ReadUInt32());
-        }
-
-        foreach (SpaceDef space in Transaction.Schema.Spaces)
-        {
-            most = Math.Max(most, space.Id);
-        }
-
-        uint id = most + 1;
-        Writer.Put(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.TablesLock), new RowBuilder(2).Text(SpreadTable.TablesLock).Number(id).Row());
-        return id;
+        uint first = Writers.Reserve(kind, count, _ => Math.Max(highest, Transaction.ReadCounter(counter)));
+        SystemWriter.Check(Transaction.RaiseCounter(counter, first + (uint)count - 1));
+        return first;
     }
 
-    /// <summary>Makes other DDL wait until this transaction ends. When some has ended since the catalog was read, the statement is run again, by the catalog as it is now.</summary>
-    public void LockCatalog()
+    /// <summary>An id that no object of its kind has now.</summary>
+    /// <param name="ids">Lists a catalog's ids.</param>
+    public uint NewId(IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids, uint first = 1)
     {
-        Writer.Lock(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.TablesLock));
-        if (NewestVersion() is { } newest && newest != State.SchemaVersion)
+        LockCatalog();
+        return Writers.Reserve(kind, 1, newest => ids(Catalog).Concat(ids(newest)).Append(first - 1).Max());
+    }
+
+    /// <summary>Makes other DDL in the database wait until this transaction ends, unless the statement <see cref="IsPrivate"/>.</summary>
+    public void LockCatalog() => LockPart(IsPrivate ? CatalogWriters.Private : Catalog.Path.Database);
+
+    /// <summary>Makes all other DDL wait until this transaction ends.</summary>
+    public void LockWholeCatalog() => LockPart(CatalogWriters.Whole);
+
+    /// <summary>
+    /// Takes one of the <see cref="CatalogLocks"/>. If others have changed that part since the catalog was read, the statement runs again,
+    /// or gets 40001 above READ COMMITTED.
+    /// </summary>
+    /// <param name="part">A database's oid, or a constant of <see cref="CatalogWriters"/>.</param>
+    public void LockPart(uint part)
+    {
+        Task? wait = part == CatalogWriters.Whole
+            ? CatalogLocks.LockWhole(Transaction)
+            : CatalogLocks.LockPart(Transaction, part == CatalogWriters.Private ? null : part);
+        long changed = wait is null ? Writers.Enter(Transaction, part) : throw new LockWaitException(wait);
+        if (Transaction.KeepsView && Transaction.ViewLsn < changed)
         {
-            throw new LockWaitException(Task.CompletedTask);
+            throw new DbException(
+                SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of the database's schema",
+                hint: "run the transaction again");
         }
 
-        CheckNamespaces();
+        if (State.Lsn < changed || (Transaction.HasView && Transaction.ViewLsn < changed))
+        {
+            Writers.Refresh(changed);
+            throw new LockWaitException(Task.CompletedTask);
+        }
     }
 
     // ---- rows kept beside the storage's

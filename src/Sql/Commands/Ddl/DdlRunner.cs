@@ -101,6 +101,7 @@ internal sealed class DdlRunner(
     private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run)
     {
         DdlContext context = MakeContext(current, statement);
+        context.IsPrivate = TemporaryChange.IsPrivate(statement, context);
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
         string tag;
@@ -147,6 +148,7 @@ internal sealed class DdlRunner(
             Initiator = login.Name,
             OwnSchema = login.OwnSchema,
             NewestVersion = () => transaction.Isolation != IsolationLevel.ReadCommitted ? null : instance.Database.Schema.Version,
+            Writers = instance.CatalogWriters,
             Tiers = instance.Tiers,
             HomeTier = instance.Tier,
             Shards = instance.Shards,

@@ -36,7 +36,7 @@ internal static class RoutineDdl
         }
 
         new Binder(context.Catalog, Functions.FunctionTable.BuiltIn, context.Evaluation, types).Bind(statement.Body);
-        uint id = existing?.Id ?? context.Catalog.AllRoutines.Select(routine => routine.Id).DefaultIfEmpty(0u).Max() + 1;
+        uint id = existing?.Id ?? context.NewId(IdKind.Procedure, catalog => catalog.AllRoutines.Select(routine => routine.Id));
         Put(context, new RoutineDef(CatalogOids.Routine(id), id, name, types, statement.BodyText, existing?.Owner ?? context.User.Id) { Schema = schema });
         context.Audit(CatalogKind.Procedure, "create", "created", name);
     }

@@ -8,19 +8,8 @@ namespace Picodata.Sql.Commands;
 internal static partial class SequenceDdl
 {
     /// <summary>An id that no sequence has.</summary>
-    public static uint NextId(DdlContext context)
-    {
-        uint most = 0;
-        using IndexCursor cursor = context.Transaction.OpenCursor(SystemSpaces.Sequence, 0, KeyRange.All, true);
-        if (cursor.MoveNext())
-        {
-            var row = new Storage.Files.MsgPackReader(cursor.Current);
-            row.ReadArrayHead();
-            most = row.ReadUInt32();
-        }
-
-        return most + 1;
-    }
+    public static uint NextId(DdlContext context) =>
+        context.NewId(IdKind.Sequence, catalog => catalog.AllRelations.OfType<SequenceDef>().Select(sequence => sequence.SequenceId));
 
     /// <summary>A sequence keeps its type until it is given another, or bounds that only bigint has room for.</summary>
     private static SqlType TypeOf(SequenceOptions options, SequenceDef? old) => options.Type is not null ? Sql.TypeNames.Resolve(options.Type).Type

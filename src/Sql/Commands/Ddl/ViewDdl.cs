@@ -187,7 +187,7 @@ internal static class ViewDdl
         WrittenNames.Exchange(text, sources, source => (source.Name.Position, source.Name.Parts.Count), (source, before, last) => write(source, before + last));
 
     private static uint NextId(DdlContext context) =>
-        context.Catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)).DefaultIfEmpty(0u).Max() + 1;
+        context.NewId(IdKind.View, catalog => catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)));
 
     private static List<ColumnDef> Columns(DdlContext context, CreateViewStatement statement)
     {

@@ -20,7 +20,7 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
     }
 
     public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        previous + 1 ?? CatalogOids.Routine(context.Catalog.StoredRoutines.NextFunctionId);
+        previous + 1 ?? CatalogOids.Routine(FunctionDdl.NextId(context));
 
     public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report)
     {

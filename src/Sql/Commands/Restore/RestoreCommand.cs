@@ -112,7 +112,7 @@ internal sealed class RestoreCommand(
         {
             context.Gate.RequireAdmin(AccessCommand.Restore, "Restore");
             MemberVersions.Require(context.Transaction, ClusterFeature.ClusterRestores);
-            context.LockCatalog();
+            context.LockWholeCatalog();
             lines = change(context);
             return "";
         }).ConfigureAwait(false);

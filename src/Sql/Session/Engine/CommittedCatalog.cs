@@ -25,6 +25,8 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
         }
     }
 
+    public CatalogWriters Writers => LazyInitializer.EnsureInitialized(ref field, () => new CatalogWriters(database, NewestSince));
+
     public IReadOnlyList<TableTier> Tiers =>
         options.Tiers?.Invoke() ?? [new TableTier(options.Tier, options.BucketCount, IsDefault: true, HasInstances: true)];
 
@@ -38,6 +40,9 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
     public CatalogState Load(Transaction transaction) =>
         CatalogLoader.Load(
             transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), Volatile.Read(ref state), SystemCatalog.Additions);
+
+    /// <summary>A session announces its commit only after its locks are free.</summary>
+    private CatalogState NewestSince(long lsn) => State is var current && current.Lsn >= lsn ? current : Reload();
 
     private CatalogState Reload()
     {

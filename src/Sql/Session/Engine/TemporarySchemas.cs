@@ -132,16 +132,6 @@ internal sealed class TemporarySchemas(
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, false);
         try
         {
-            transaction.BeginStatement();
-            while (transaction.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(SpreadTable.TablesLock)).Wait is { } holder)
-            {
-                transaction.RollbackStatement();
-                await holder.WaitAsync(closing.Token).ConfigureAwait(false);
-                transaction.BeginStatement();
-            }
-
-            // The catalog is read after its lock is taken.
-            transaction.EndStatement();
             while (TryDrop(transaction, schemas) is { } wait)
             {
                 // The transaction keeps the lock that it gets. A new one would have to wait for the other replicasets again.
@@ -206,6 +196,7 @@ internal sealed class TemporarySchemas(
         })
         {
             NewestVersion = () => database.Schema.Version,
+            Writers = committed.Writers,
             Tiers = committed.Tiers,
             HomeTier = options.Tier,
             Notice = (_, _) => { },

@@ -58,7 +58,7 @@ public sealed class DdlMomentTests
     /// <summary>In REPEATABLE READ the view stays: what would miss rows, or break a rule that it does not know, has to begin anew.</summary>
     [Theory]
     [InlineData("insert into t values (2, -2)", "alter table t add check (v > 0)")]
-    [InlineData("insert into t values (2, -2)", "alter table t add column c int default 5")]
+    [InlineData("insert into t values (2, -2)", "alter table t add column c float default random()")]
     [InlineData("alter table t add check (v > 0)", "insert into t values (2, -2)")]
     public async Task A_repeatable_view_is_too_old(string meanwhile, string statement)
     {
@@ -100,6 +100,7 @@ public sealed class DdlMomentTests
         })
         {
             NewestVersion = () => bench.Database.Schema.Version,
+            Writers = ((IInstance)bench.Engine).CatalogWriters,
             Notice = (_, _) => { },
             Tiers = bench.Engine.Tiers,
             HomeTier = bench.Engine.Options.Tier,

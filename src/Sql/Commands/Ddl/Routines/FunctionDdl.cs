@@ -42,7 +42,7 @@ internal static class FunctionDdl
             CheckReplaces(context.Catalog, old, made);
         }
 
-        uint id = old?.Id ?? context.Catalog.StoredRoutines.NextFunctionId;
+        uint id = old?.Id ?? NextId(context);
         made = made with { Id = id, Owner = old?.Owner ?? ofPicodata?.Owner ?? context.User.Id, Comment = old?.Comment };
         Put(context, made);
         if (old is null && ofPicodata is null)
@@ -96,6 +96,9 @@ internal static class FunctionDdl
             Settings = said.Settings.Aggregate(function.Settings, (known, next) => WithSetting(context, known, next.Name, next.Values)),
         };
     }
+
+    public static uint NextId(DdlContext context) =>
+        context.NewId(IdKind.Function, catalog => catalog.StoredRoutines.Functions.Select(other => other.Id), StoredFunction.FirstId);
 
     private static IReadOnlyList<(string Name, string Value)> WithSetting(DdlContext context, IReadOnlyList<(string Name, string Value)> known, string name, IReadOnlyList<string>? values)
     {

@@ -141,7 +141,7 @@ internal static class TriggerDdl
     }
 
     public static uint NextId(DdlContext context) =>
-        context.Catalog.StoredRoutines.Triggers.Select(other => other.Id + 1).DefaultIfEmpty(StoredTrigger.FirstId).Max();
+        context.NewId(IdKind.Trigger, catalog => catalog.StoredRoutines.Triggers.Select(other => other.Id), StoredTrigger.FirstId);
 
     public static string Describe(CatalogSnapshot catalog, StoredTrigger trigger) =>
         $"trigger {trigger.Name} on {(catalog.FindRelation(trigger.RelationOid) is ViewDef ? "view" : "table")} {catalog.Written(catalog.FindRelation(trigger.RelationOid)!)}";

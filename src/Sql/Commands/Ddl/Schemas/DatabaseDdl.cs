@@ -12,7 +12,7 @@ internal static class DatabaseDdl
 
     public static void Create(DdlContext context, CreateDatabaseStatement statement)
     {
-        context.LockCatalog();
+        context.LockWholeCatalog();
         CheckName(context, statement.Name);
         Namespaces all = context.Catalog.Namespaces;
         uint oid = all.Databases.Select(database => database.Oid).Append(CatalogOids.Database(0)).Max() + 1;
@@ -81,7 +81,7 @@ internal static class DatabaseDdl
 
     public static void Alter(DdlContext context, AlterDatabaseStatement statement)
     {
-        context.LockCatalog();
+        context.LockWholeCatalog();
         DatabaseDef database = Get(context, statement.Name);
         context.Gate.Require(AccessCommand.Alter, AccessObject.Of(database));
         switch (statement.Action)
@@ -147,7 +147,7 @@ internal static class DatabaseDdl
 
     public static void Drop(DdlContext context, string name)
     {
-        context.LockCatalog();
+        context.LockWholeCatalog();
         DatabaseDef database = context.Catalog.Namespaces.FindDatabase(name) ?? throw Namespaces.NoDatabase(name);
         context.Gate.Require(AccessCommand.Drop, AccessObject.Of(database));
         context.Visit(database.Oid);
@@ -158,7 +158,7 @@ internal static class DatabaseDdl
 
         context.DeletePrivileges("database", database.Oid);
         DefaultPrivilegeDdl.DeleteIn(context, database.Oid);
-        context.PutNamespace(DatabaseDef.Key(database.Oid), default);
+        context.PutNamespace(database.Oid, DatabaseDef.Key(database.Oid), default);
         context.Audit(CatalogKind.Database, "drop", "dropped", name);
     }
 }

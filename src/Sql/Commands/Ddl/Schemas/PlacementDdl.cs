@@ -74,7 +74,7 @@ internal static class PlacementDdl
                 hint: "run the statement in READ COMMITTED");
         }
 
-        context.LockCatalog();
+        context.LockWholeCatalog();
     }
 
     private static IEnumerable<TableDef> TablesIn(DdlContext context, Func<SchemaDef, bool> isMeant) =>

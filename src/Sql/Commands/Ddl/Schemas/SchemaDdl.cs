@@ -38,8 +38,9 @@ internal static class SchemaDdl
         context.Audit(CatalogKind.Schema, "create", "created", name);
     }
 
-    public static uint NextOid(DdlContext context) =>
-        context.Catalog.Namespaces.Schemas.Where(schema => !schema.IsTemporary).Select(schema => schema.Oid).Append(CatalogOids.Schema(0)).Max() + 1;
+    public static uint NextOid(DdlContext context) => context.NewId(
+        IdKind.Schema, catalog => catalog.Namespaces.Schemas.Where(schema => !schema.IsTemporary).Select(schema => schema.Oid),
+        CatalogOids.Schema(0) + 1);
 
     private static void CheckName(DdlContext context, string name)
     {
@@ -149,6 +150,7 @@ internal static class SchemaDdl
             return;
         }
 
-        context.PutNamespace(SchemaDef.Key(schema.Oid), schema.Oid == CatalogOids.Public ? (schema with { Name = "" }).ToRow() : default);
+        context.PutNamespace(
+            schema.Database, SchemaDef.Key(schema.Oid), schema.Oid == CatalogOids.Public ? (schema with { Name = "" }).ToRow() : default);
     }
 }

@@ -11,7 +11,7 @@ internal static class TypeDdl
     public static string Create(DdlContext context, CreateTypeStatement statement)
     {
         (SchemaDef schema, string name) = (context.SchemaForNew(statement.Name, CatalogKind.Enum), DdlContext.NewName(new ObjectName([statement.Name.Name])));
-        Lock(context);
+        context.LockCatalog();
         MemberVersions.Require(context.Transaction, CatalogKind.Enum.Feature);
         CheckFree(context, schema, name);
         var row = new TypeRow(NewIds(context, 1), TypeKind.Enum, schema.Oid, name, context.User.Id);
@@ -27,7 +27,7 @@ internal static class TypeDdl
 
     public static string Alter(DdlContext context, AlterTypeStatement statement)
     {
-        Lock(context);
+        context.LockCatalog();
         UserType type = Get(context, statement.Name, statement.IsDomain);
         context.Gate.Require(AccessCommand.Alter, AccessOf(type));
         foreach (AlterAction action in statement.Actions)
@@ -41,7 +41,7 @@ internal static class TypeDdl
     /// <summary>DROP TYPE and DROP DOMAIN. What depends on one of the list, and is in the list, does not hinder.</summary>
     public static string Drop(DdlContext context, DropStatement statement)
     {
-        Lock(context);
+        context.LockCatalog();
         var types = new List<UserType>();
         foreach (ObjectName name in statement.Names)
         {
@@ -140,22 +140,10 @@ internal static class TypeDdl
     /// <summary>The first of so many new ids.</summary>
     public static uint NewIds(DdlContext context, int count)
     {
-        uint last = 0;
-        if (context.Writer.Read(SystemSpaces.Schema, RowBuilder.Key(CatalogKey.LastTypeId.Prefix)) is { } row)
-        {
-            var reader = new MsgPackReader(row);
-            reader.ReadArrayHead();
-            reader.Skip();
-            last = reader.ReadUInt32();
-        }
-
-        if (last + count >= TypeRow.MostIds)
-        {
-            throw new DbException(SqlStates.ProgramLimitExceeded, "no oids are left for types");
-        }
-
-        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(CatalogKey.LastTypeId.Prefix), new RowBuilder(2).Text(CatalogKey.LastTypeId.Prefix).Number(last + count).Row());
-        return last + 1;
+        uint first = context.NewCountedIds(IdKind.Type, CatalogKey.LastTypeId.Prefix, count);
+        return first + count <= TypeRow.MostIds
+            ? first
+            : throw new DbException(SqlStates.ProgramLimitExceeded, "no oids are left for types");
     }
 
     /// <summary>The type for a column, an attribute or a domain. Its row is locked, which a transaction whose view is older than the type cannot do.</summary>
@@ -170,7 +158,7 @@ internal static class TypeDdl
                     SqlStates.FeatureNotSupported, $"the row type of \"{relation.Name}\" is not supported in definitions of tables and types",
                     hint: "make a composite type with CREATE TYPE", position: written.Position);
             case { } defined:
-                context.LockCatalog();
+                context.LockPart(context.Catalog.Path.Database);
                 context.Writer.Lock(SystemSpaces.Schema, RowBuilder.Key(defined.Row.Key));
                 break;
         }
@@ -191,16 +179,6 @@ internal static class TypeDdl
     public static AccessObject AccessOf(DdlContext context, ObjectName name, bool isDomain) => AccessOf(Get(context, name, isDomain));
 
     private static AccessObject AccessOf(UserType type) => new(AccessClass.Type, type.Type.Oid, type.DisplayName, type.Row.Owner);
-
-    /// <summary>What uses a type is found in the catalog, so that must be the newest one.</summary>
-    private static void Lock(DdlContext context)
-    {
-        context.LockCatalog();
-        if (context.NewestVersion() is null && !context.Transaction.SeesAll(SystemSpaces.Space))
-        {
-            throw new DbException(SqlStates.SerializationFailure, "tables were changed since the transaction began to read", hint: "run the transaction again");
-        }
-    }
 
     private static void Alter(DdlContext context, UserType type, AlterAction action)
     {
