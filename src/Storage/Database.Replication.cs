@@ -128,6 +128,7 @@ public sealed partial class Database
                 {
                     number = Engine.CommitShipped(transactions.Rows, undo => pipeline.AppendShipped(transactions.Bytes, transactions.LastLsn, undo));
                     Comparison.Notice(transactions.Rows);
+                    AnnouncedIndexes.Notice(transactions.Rows);
                 }
                 catch (RowApplyException refused)
                 {

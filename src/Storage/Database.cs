@@ -56,12 +56,15 @@ public sealed partial class Database : IAsyncDisposable
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
         Scrub = new FileScrub(this, pipeline, removal, environment, background);
         Comparison = new RowComparison(this, background);
+        AnnouncedIndexes = new AnnouncedIndexes(engine, background, environment.Time);
         SearchIndexes = new SearchIndexes(engine, environment);
     }
 
     public FileScrub Scrub { get; }
 
     public RowComparison Comparison { get; }
+
+    public AnnouncedIndexes AnnouncedIndexes { get; }
 
     /// <summary>UUID of this instance, as in the files' headers and <c>_cluster</c>.</summary>
     public Guid InstanceUuid { get; }

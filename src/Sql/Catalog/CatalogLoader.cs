@@ -231,7 +231,8 @@ internal sealed class CatalogLoader
             Options = extra.Indexes.GetValueOrDefault(index.Id, IndexOptions.None),
             Computed = extra.Indexes.GetValueOrDefault(index.Id)?.Definition is { IsComputed: true } definition ? new ComputedIndex(loaded, space.Id, definition) : null,
             IsConstraint = extra.UniqueConstraints.Contains(index.Id),
-            IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash && index.Parts.All(part => part.Path is null && part.Collation is 0 or 3 && part.Field < columns),
+            IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash && index.Parts.All(part => part.Path is null && part.Collation is 0 or 3 && part.Field < columns)
+                && extra.Indexes.GetValueOrDefault(index.Id)?.IsInvalid != true,
         };
     }
 

@@ -3,7 +3,10 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment, comment], then the definition or nil, and the two marks.</summary>
+/// <summary>
+/// What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment,
+/// comment], then the definition or nil, the two marks, and whether it is invalid.
+/// </summary>
 /// <param name="Include">Ordinals of INCLUDE. They belong to the definition only: an index leads to whole rows.</param>
 /// <param name="Deferral">Unless None, the storage's index is not unique, and <see cref="PendingChecks"/> keeps the constraint.</param>
 public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral, string? Comment = null, string? ConstraintComment = null)
@@ -19,10 +22,13 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
     /// <summary>REPLICA IDENTITY USING INDEX names it.</summary>
     public bool IsReplicaIdentity { get; init; }
 
+    /// <summary>CREATE INDEX CONCURRENTLY has not filled its key fields in all rows. Writes maintain it, but no query uses it.</summary>
+    public bool IsInvalid { get; init; }
+
     internal void Write(MsgPackWriter row)
     {
-        bool isMarked = IsClustered || IsReplicaIdentity;
-        row.WriteArrayHead(isMarked ? 7 : Definition is null ? 4 : 5);
+        bool isMarked = IsClustered || IsReplicaIdentity || IsInvalid;
+        row.WriteArrayHead(IsInvalid ? 8 : isMarked ? 7 : Definition is null ? 4 : 5);
         TableExtras.WriteOrdinals(row, Include);
         row.WriteInt64((int)Deferral);
         TableExtras.WriteNullable(row, Comment);
@@ -38,6 +44,11 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
             row.WriteBoolean(IsClustered);
             row.WriteBoolean(IsReplicaIdentity);
         }
+
+        if (IsInvalid)
+        {
+            row.WriteBoolean(true);
+        }
     }
 
     internal static IndexOptions Read(ref MsgPackReader row)
@@ -48,6 +59,7 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
             Definition = count > 4 && !row.TryReadNil() ? IndexDefinition.Read(ref row) : null,
             IsClustered = count > 5 && row.ReadBoolean(),
             IsReplicaIdentity = count > 6 && row.ReadBoolean(),
+            IsInvalid = count > 7 && row.ReadBoolean(),
         };
     }
 }

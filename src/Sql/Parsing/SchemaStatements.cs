@@ -113,6 +113,8 @@ public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNo
 /// <summary>DROP of one or more objects of one kind.</summary>
 public sealed record DropStatement(ObjectKind Kind, IReadOnlyList<ObjectName> Names, bool IfExists, bool IsCascade) : Statement
 {
+    public bool IsConcurrent { get; init; }
+
     /// <summary>Argument types of the procedures and functions that were named with a list.</summary>
     public IReadOnlyDictionary<ObjectName, List<TypeName>> ArgumentTypes { get; init; } = new Dictionary<ObjectName, List<TypeName>>();
 }

@@ -408,12 +408,7 @@ public sealed partial class SqlParser
             return ParseDropDatabase(position);
         }
 
-        if (Accept(Keyword.Concurrently))
-        {
-            Unused(UnusedClause.Concurrently);
-        }
-
-        bool ifExists = AcceptIfExists();
+        bool isConcurrent = Accept(Keyword.Concurrently), ifExists = AcceptIfExists();
         var names = new List<ObjectName>();
         var types = new Dictionary<ObjectName, List<TypeName>>();
         do
@@ -431,7 +426,7 @@ public sealed partial class SqlParser
         }
 
         bool isCascade = AcceptBehavior();
-        return new DropStatement(kind.Value, names, ifExists, isCascade) { Position = position, ArgumentTypes = types };
+        return new DropStatement(kind.Value, names, ifExists, isCascade) { Position = position, ArgumentTypes = types, IsConcurrent = isConcurrent };
     }
 
     private ObjectKind? ParseDropKind()

@@ -267,11 +267,6 @@ public sealed partial class SqlParser
         bool isUnique = Accept(Keyword.Unique);
         ExpectWord("index");
         bool isConcurrent = Accept(Keyword.Concurrently);
-        if (isConcurrent)
-        {
-            Unused(UnusedClause.Concurrently);
-        }
-
         bool ifNotExists = AcceptIfNotExists();
         string? name = Word == Keyword.On && !ifNotExists ? null : ParseObjectName().Name;
         Expect(Keyword.On);

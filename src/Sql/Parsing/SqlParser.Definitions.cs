@@ -154,7 +154,11 @@ public sealed partial class SqlParser
             throw SyntaxError();
         }
 
-        Accept(Keyword.Concurrently);
+        if (Accept(Keyword.Concurrently))
+        {
+            Unused(UnusedClause.Concurrently);
+        }
+
         return new ReindexStatement(kind.Value, ParseObjectName()) { Position = position };
     }
 

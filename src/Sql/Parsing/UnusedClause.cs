@@ -16,7 +16,7 @@ public static class UnusedClauses
         [UnusedClause.Clustering] = "CLUSTER has no effect here: rows are stored in primary key order",
         [UnusedClause.Collation] = "COLLATE has no effect here: text is ordered by its code points",
         [UnusedClause.ColumnStorage] = "options of columns have no effect here: rows are in memory",
-        [UnusedClause.Concurrently] = "CONCURRENTLY has no effect here: writers of the table wait until the index is built",
+        [UnusedClause.Concurrently] = "CONCURRENTLY has no effect here: REINDEX locks the table while it computes keys",
         [UnusedClause.Deferrable] = "DEFERRABLE has no effect here: this constraint is checked row by row",
         [UnusedClause.Extension] = "CREATE EXTENSION has no effect here: gen_random_uuid, uuid_generate_v3, _v4, _v5, digest and hmac are built in, other generators and ciphers are missing",
         [UnusedClause.Freeze] = "FREEZE has no effect here",

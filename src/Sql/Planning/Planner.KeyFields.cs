@@ -16,7 +16,7 @@ public sealed partial class Planner
     private List<ColumnTerm> IndexTerms(BoundTableSource table, IReadOnlyList<BoundExpression> conditions)
     {
         List<ColumnTerm> terms = ColumnTerms(table.Range, conditions);
-        foreach (TableIndex index in table.Table.ComputedIndexes)
+        foreach (TableIndex index in table.Table.ComputedIndexes.Where(index => index.IsUsable))
         {
             IndexExpressions own = ExpressionsOf(table, index);
             if (own.Predicate is null || Implication.Holds(conditions, own.Predicate))

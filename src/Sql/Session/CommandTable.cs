@@ -22,6 +22,7 @@ internal static class CommandTable
         Tag<QueryStatement>(SelectIntoAsync, select => select.Query.Body is SelectBody { Into: not null }),
         Ddl<AlterTableStatement>(AlterTable.Run),
         Tag<TruncateStatement>((on, truncate) => on.Ddl.Tables.TruncateAsync(truncate)),
+        Tag<CreateIndexStatement>((on, create) => on.Ddl.Tables.CreateConcurrentlyAsync(create), create => create.IsConcurrent),
         Ddl<CreateIndexStatement>("CREATE INDEX", IndexDdl.Create),
         Tag<ReindexStatement>((on, reindex) => on.Ddl.Tables.ReindexAsync(reindex)),
         Ddl<CreateViewStatement>("CREATE VIEW", ViewDdl.Create),
@@ -60,6 +61,8 @@ internal static class CommandTable
         Ddl<DropStatement>("DROP SCHEMA", SchemaDdl.Drop, drop => drop.Kind is ObjectKind.Schema),
         Ddl<DropStatement>(TypeDdl.Drop, drop => drop.Kind is ObjectKind.Type or ObjectKind.Domain),
         Tag<DropStatement>((on, drop) => on.Ddl.Users.RunAsync(drop), drop => drop.Kind is ObjectKind.User or ObjectKind.Role),
+        Tag<DropStatement>(
+            (on, drop) => on.Ddl.Tables.DropConcurrentlyAsync(drop), drop => drop is { Kind: ObjectKind.Index, IsConcurrent: true }),
         Ddl<DropStatement>(DropDdl.Run),
         Now<DropAbsentStatement>(SkipDrop),
         Ddl<CommentStatement>("COMMENT", TriggerDdl.Comment, comment => comment.Kind is "trigger"),

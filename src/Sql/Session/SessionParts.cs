@@ -139,7 +139,8 @@ internal sealed class SessionParts
         var users = new UserCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Notices, Rights, Ddl);
         var explainer = new ExplainCommand(core.Engine, core.Transaction, core.Notices, Rights, Limits, Plans, Runner, Prepared);
         ChannelCommands channels = NewChannelCommands();
-        var tables = new TableCommands(core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl);
+        var tables = new TableCommands(
+            core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl, Control, core.Engine.Database);
         var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
         var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
         return new SessionCommands(core.Evaluation)

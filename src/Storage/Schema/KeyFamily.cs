@@ -68,6 +68,9 @@ public sealed class KeyFamily
     /// <summary>The position at which the members of a replicaset last compared their rows.</summary>
     public static KeyFamily Comparison { get; } = new("pico:compare", KeySubject.Positions, isBookkeeping: true);
 
+    /// <summary>The index whose tree the members of a replicaset build ahead (<see cref="AnnouncedIndexes"/>).</summary>
+    public static KeyFamily IndexDraft { get; } = new("pico:draft", KeySubject.Positions, isBookkeeping: true);
+
     /// <summary>The position in the home's log up to which a replicaset has the global rows.</summary>
     public static KeyFamily HomePosition { get; } = new("pico:home", KeySubject.Positions);
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
@@ -32,12 +33,12 @@ internal static unsafe class SharedCounters
     }
 
     /// <summary>Under the gate, before a commit applies its writes.</summary>
-    public static void KeepHighest(Journal journal, RowTree committed)
+    public static void KeepHighest(Journal journal, Engine engine)
     {
-        foreach (int position in journal.Counters!)
+        foreach (int position in CollectionsMarshal.AsSpan(journal.Counters))
         {
             nint own = journal[position].Row;
-            if (committed.FindRow(RowArena.Data(own)) is not 0 and var other)
+            if (engine.Catalog.Find(SystemSpaces.Schema)!.Primary!.FindRow(RowArena.Data(own)) is not 0 and var other)
             {
                 var number = new Span<byte>(RowArena.Data(own), RowArena.Length(own))[^sizeof(uint)..];
                 BinaryPrimitives.WriteUInt32BigEndian(number, Math.Max(NumberOf(RowArena.Span(own)), NumberOf(RowArena.Span(other))));

@@ -55,12 +55,14 @@ internal sealed class SpaceAlteration(RowArena arena, NodeVersions versions)
             return;
         }
 
+        nint root = view?.RootOf(source) ?? source.Root;
         nint[]? rows = null;
         foreach (SpaceIndex index in space.Indexes)
         {
-            if (index.Tree is { } tree && !old.Has(tree))
+            if (index.Tree is { } tree && !old.Has(tree)
+                && (own is not null || !old.State.Drafts.Any(draft => draft.TryMoveInto(tree, source, root))))
             {
-                BuildFrom(space, index, rows ??= Without(source.CopyRows(view?.RootOf(source) ?? source.Root), own));
+                BuildFrom(space, index, rows ??= Without(source.CopyRows(root), own));
             }
         }
     }
@@ -92,16 +94,17 @@ internal sealed class SpaceAlteration(RowArena arena, NodeVersions versions)
         (nint first, _) = index.Tree!.Build(rows);
         if (first != 0)
         {
-            throw new DbException(
-                SqlStates.UniqueViolation,
-                $"could not create unique index \"{index.Def.Name}\"",
-                detail: "two rows have the same key")
-            {
-                TableName = space.Def.Name,
-                ConstraintName = index.Def.Name,
-            };
+            throw Duplicate(space, index.Def);
         }
     }
+
+    /// <summary>23505 for a new index.</summary>
+    public static DbException Duplicate(Space space, IndexDef index) =>
+        new(SqlStates.UniqueViolation, $"could not create unique index \"{index.Name}\"", detail: "two rows have the same key")
+        {
+            TableName = space.Def.Name,
+            ConstraintName = index.Name,
+        };
 
     /// <summary>The same version with empty trees for all indexes that can be held and have none yet (end of recovery).</summary>
     public Space WithAllTrees(Space space) =>

@@ -24,18 +24,13 @@ internal sealed unsafe partial class Engine
                 BeginLoan();
             }
 
-            if (journal.Counters is not null)
-            {
-                SharedCounters.KeepHighest(journal, catalog.Find(SystemSpaces.Schema)!.Primary!);
-            }
-
             applying.EnsureCapacity(journal.Count);
             for (int i = 0; i < journal.Count; i++)
             {
                 Apply(journal[i]);
             }
 
-            return journal.CommittedLsn = FinishCommit();
+            return FinishCommit();
         }
         catch
         {

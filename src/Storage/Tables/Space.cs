@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Core;
 
 namespace Picodata.Storage;
@@ -13,6 +14,7 @@ internal sealed class SpaceState(uint id)
 {
     private long lastLsn;
     private long wholeLsn;
+    private ImmutableList<IndexDraft> drafts = [];
 
     public uint Id { get; } = id;
 
@@ -43,6 +45,13 @@ internal sealed class SpaceState(uint id)
     public int MostFields { get; private set; }
 
     public TableLock Lock { get; } = new();
+
+    /// <summary>Trees that a new index can take instead of building its own. Any thread may read and change the list.</summary>
+    public ImmutableList<IndexDraft> Drafts => drafts;
+
+    public void OfferDraft(IndexDraft draft) => ImmutableInterlocked.Update(ref drafts, list => list.Add(draft));
+
+    public void WithdrawDraft(IndexDraft draft) => ImmutableInterlocked.Update(ref drafts, list => list.Remove(draft));
 
     /// <summary>Counts a row that enters the table.</summary>
     public unsafe void Add(nint row)

@@ -112,6 +112,17 @@ internal sealed class LockTable
         return true;
     }
 
+    /// <summary>
+    /// Returns a task that ends when the present holders no longer conflict with a mode, or null if none does.
+    /// The wait grants nothing, and delays no other request.
+    /// </summary>
+    public Task? WatchTable(Transaction transaction, SpaceState space, TableLockMode mode)
+    {
+        long newest = holders.Max(holder => holder.HolderSequence);
+        var wait = new LockWait(transaction, default, space.Lock, space, mode) { NewestHolder = newest };
+        return BlockersOf(wait).Any() ? Enqueue(wait, space.Lock.Watchers) : null;
+    }
+
     /// <summary>From now on claims do not wait for a transaction.</summary>
     public void MakeBranch(Transaction transaction)
     {
@@ -139,6 +150,16 @@ internal sealed class LockTable
                 Grant(next.Transaction, space, next.Mode);
                 next.Transaction.Waiting = null;
                 next.Source.TrySetResult();
+            }
+        }
+
+        for (int i = space.Lock.Watchers.Count - 1; i >= 0; i--)
+        {
+            if (space.Lock.Watchers[i] is var watch && !BlockersOf(watch).Any())
+            {
+                space.Lock.Watchers.RemoveAt(i);
+                watch.Transaction.Waiting = null;
+                watch.Source.TrySetResult();
             }
         }
 
@@ -185,7 +206,7 @@ internal sealed class LockTable
         transaction.Waiting = null;
         if (wait.Table is { } table)
         {
-            table.Waiters.Remove(wait);
+            (wait.IsWatch ? table.Watchers : table.Waiters).Remove(wait);
             GrantTable(wait.Space!);
         }
         else if (RowsAround(wait.Row).TryGetValue(wait.Row, out RowLock slot))
@@ -223,9 +244,11 @@ internal sealed class LockTable
     /// <summary>Frees what is left to a transaction that neither waits nor holds rows. Also on loan.</summary>
     public void ReleaseAllTables(Transaction transaction)
     {
-        foreach ((SpaceState space, int modes) in transaction.HeldTables)
+        for (int i = 0; i < transaction.HeldTables.Count; i++)
         {
+            (SpaceState space, int modes) = transaction.HeldTables[i];
             space.Lock.Count(modes, -1, transaction.IsBranch);
+            transaction.HeldTables[i] = (space, 0);
             GrantTable(space);
         }
 
@@ -447,7 +470,8 @@ internal sealed class LockTable
         Transaction transaction = wait.Transaction;
         if (transaction.Waiting is { } old)
         {
-            if (ReferenceEquals(old.Table, wait.Table) && old.Row == wait.Row && old.Mode == wait.Mode && old.RowMode == wait.RowMode)
+            if (ReferenceEquals(old.Table, wait.Table) && old.Row == wait.Row && old.Mode == wait.Mode && old.RowMode == wait.RowMode
+                && old.NewestHolder == wait.NewestHolder)
             {
                 return old.Source.Task;
             }
@@ -512,14 +536,15 @@ internal sealed class LockTable
         bool isClaim = TableLock.IsClaim(wait.Mode);
         foreach (Transaction holder in holders)
         {
-            if (holder != wait.Transaction && !(isClaim && holder.IsBranch) && (holder.TableModes(wait.Space!) & conflicts) != 0)
+            if (holder != wait.Transaction && !(isClaim && holder.IsBranch) && (holder.TableModes(wait.Space!) & conflicts) != 0
+                && holder.HolderSequence <= wait.NewestHolder)
             {
                 yield return holder;
             }
         }
 
         // who came first is served first, whatever its mode
-        foreach (LockWait earlier in table.Waiters.TakeWhile(other => !isClaim && !ReferenceEquals(other, wait)))
+        foreach (LockWait earlier in table.Waiters.TakeWhile(other => !isClaim && !wait.IsWatch && !ReferenceEquals(other, wait)))
         {
             yield return earlier.Transaction;
         }

@@ -14,6 +14,9 @@ internal sealed class TableLock
     /// <summary>In order of arrival.</summary>
     public List<LockWait> Waiters { get; } = [];
 
+    /// <summary>The waits of <see cref="LockTable.WatchTable"/>.</summary>
+    public List<LockWait> Watchers { get; } = [];
+
     /// <summary>Modes that conflict with a mode, as a mask. ShareWrite conflicts with itself too: index builds go one by one.</summary>
     public static int ConflictsOf(TableLockMode mode, bool isBranch) => (isBranch ? ~ClaimModes : ~0) & mode switch
     {
@@ -79,6 +82,11 @@ internal sealed class LockWait(Transaction transaction, LockKey row, TableLock? 
 
     /// <summary>See <see cref="RowLockUse.Pass"/>.</summary>
     public bool OnlyPasses { get; init; }
+
+    /// <summary>A watch ignores holders with a higher <see cref="Transaction.HolderSequence"/>.</summary>
+    public long NewestHolder { get; init; } = long.MaxValue;
+
+    public bool IsWatch => NewestHolder != long.MaxValue;
 
     /// <summary>Completes when the lock has been given to the transaction.</summary>
     public TaskCompletionSource Source { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -348,7 +348,8 @@ public sealed unsafe partial class Transaction : IDisposable
                     }
 
                     hasTurn = mayWrite && engine.Log!.TryTakeTurn();
-                    lsn = engine.Commit(journal);
+                    SharedCounters.KeepHighest(journal, engine);
+                    lsn = journal.CommittedLsn = engine.Commit(journal);
                 }
 
                 // a part that has only read shows nowhere yet: its reads are guarded until the locks go

@@ -223,6 +223,17 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>Returns a task that ends with the transactions that now conflict with a mode, or null. Nobody is delayed.</summary>
+    public Task? WaitForHolders(uint spaceId, TableLockMode mode)
+    {
+        lock (engine.Gate)
+        {
+            CheckNotOver();
+            Register();
+            return CurrentSpace(spaceId) is { } space ? engine.Locks.WatchTable(this, space.State, mode) : null;
+        }
+    }
+
     /// <summary>The transactions that this one waits for. Any thread may ask.</summary>
     public IReadOnlyList<Transaction> Blockers()
     {

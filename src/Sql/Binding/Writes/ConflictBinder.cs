@@ -116,7 +116,7 @@ internal static class ConflictBinder
     {
         Partition? partition = table.Partition;
         TableDef named = partition?.Table ?? table;
-        foreach (TableIndex index in named.Indexes.Where(index => IndexShapes.IsUnique(index)
+        foreach (TableIndex index in named.Indexes.Where(index => IndexShapes.IsUnique(index) && !index.Options.IsInvalid
             && (partition is null || !ClientView.IsHidden(named, index))))
         {
             if (partition?.Parent is null)

@@ -89,6 +89,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature MissingValues { get; } = new("adding a column without rewriting the rows", Releases.V030);
 
+    public static ClusterFeature ConcurrentIndexes { get; } = new("building an index concurrently", Releases.V030);
+
     public static ClusterFeature Scrubbing { get; } = new("a comparison of replicas", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

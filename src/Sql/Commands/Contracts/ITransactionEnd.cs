@@ -1,6 +1,6 @@
 namespace Picodata.Sql.Commands;
 
-/// <summary>The ways in which PREPARE TRANSACTION ends the session's transaction.</summary>
+/// <summary>The ways in which a command ends the session's transaction.</summary>
 internal interface ITransactionEnd
 {
     /// <summary>True when the transaction has declared a cursor WITH HOLD.</summary>
@@ -14,6 +14,8 @@ internal interface ITransactionEnd
 
     /// <summary>Runs the deferred triggers and checks.</summary>
     ValueTask FinishDeferredAsync();
+
+    ValueTask CommitAsync();
 
     void Rollback();
 

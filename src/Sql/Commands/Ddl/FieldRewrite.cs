@@ -21,19 +21,12 @@ internal static class FieldRewrite
             context.Evaluation.ThrowIfCancelled();
             values.Clear();
             compute(cursor.Current, values);
-            if (!TryChange(table, cursor.Current, ordinals, values.WrittenSpan, changed))
+            if (!Stores(cursor.Current, ordinals, values.WrittenSpan))
             {
-                continue;
+                WriteChanged(table, cursor.Current, ordinals, values.WrittenSpan, changed);
+                WriteKey(table, cursor.Current, key);
+                updates.Add(key.WrittenSpan, changed.WrittenSpan);
             }
-
-            key.Clear();
-            key.WriteArrayHead(table.PrimaryIndex!.Parts.Count);
-            foreach (IndexPart part in table.PrimaryIndex.Parts)
-            {
-                key.WriteRaw(FieldOf(cursor.Current, table.Columns[part.Ordinal]));
-            }
-
-            updates.Add(key.WrittenSpan, changed.WrittenSpan);
         }
 
         updates.Flush();
@@ -44,7 +37,7 @@ internal static class FieldRewrite
     {
         var (field, output) = (new MsgPackWriter(32), new MsgPackWriter(tuple.Length + 32));
         codec.Write(value, field);
-        TryChange(table, tuple, [ordinal], field.WrittenSpan, output);
+        WriteChanged(table, tuple, [ordinal], field.WrittenSpan, output);
         return output.ToArray();
     }
 
@@ -54,31 +47,47 @@ internal static class FieldRewrite
         return column.FieldIn(ref reader);
     }
 
-    /// <summary>Writes the tuple with the values. Returns false if it stores them already; an absent field counts as nil.</summary>
-    private static bool TryChange(
+    /// <summary>Replaces the output with the tuple's primary key.</summary>
+    public static void WriteKey(TableDef table, ReadOnlySpan<byte> tuple, MsgPackWriter output)
+    {
+        output.Clear();
+        output.WriteArrayHead(table.PrimaryIndex!.Parts.Count);
+        foreach (IndexPart part in table.PrimaryIndex.Parts)
+        {
+            output.WriteRaw(FieldOf(tuple, table.Columns[part.Ordinal]));
+        }
+    }
+
+    /// <summary>True when the tuple has the values in their fields already. An absent field counts as nil.</summary>
+    public static bool Stores(ReadOnlySpan<byte> tuple, ReadOnlySpan<int> ordinals, ReadOnlySpan<byte> values)
+    {
+        var stored = new TupleReader(tuple);
+        var given = new MsgPackReader(values);
+        foreach (int ordinal in ordinals)
+        {
+            ReadOnlySpan<byte> field = stored.Raw(ordinal), value = given.ReadRaw();
+            if (field.IsEmpty ? value is not [0xc0] : !field.SequenceEqual(value))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Replaces the output with the tuple that has the values in their fields.</summary>
+    public static void WriteChanged(
         TableDef table, ReadOnlySpan<byte> tuple, ReadOnlySpan<int> ordinals, ReadOnlySpan<byte> values, MsgPackWriter output)
     {
         var old = new MsgPackReader(tuple);
         var given = new MsgPackReader(values);
         int present = old.ReadArrayHead(), count = Math.Max(present, ordinals[^1] + 1);
-        bool differs = false;
         output.Clear();
         output.WriteArrayHead(count);
         for (int i = 0; i < count; i++)
         {
-            ReadOnlySpan<byte> was = i < present ? old.ReadRaw() : [0xc0];
-            if (ordinals.Contains(i))
-            {
-                ReadOnlySpan<byte> now = given.ReadRaw();
-                differs |= !now.SequenceEqual(was);
-                output.WriteRaw(now);
-            }
-            else
-            {
-                output.WriteRaw(i < present ? was : table.Columns[i].AbsentField);
-            }
+            ReadOnlySpan<byte> was = i < present ? old.ReadRaw() : default;
+            output.WriteRaw(ordinals.Contains(i) ? given.ReadRaw() : i < present ? was : table.Columns[i].AbsentField);
         }
-
-        return differs;
     }
 }

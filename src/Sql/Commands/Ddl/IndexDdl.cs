@@ -11,23 +11,35 @@ internal static class IndexDdl
     public static void Create(DdlContext context, CreateIndexStatement statement)
     {
         context.LockCatalog();
-        TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
-        context.Schema = context.Catalog.SchemaOf(table);
-        PartitionDdl.Lock(context, table);
-        StorageParameters.CheckIndex(statement.Storage);
-        IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
-        string name = statement.Name ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
-        if (context.IsTaken(name) && statement.IfNotExists)
+        PartitionDdl.Lock(context, context.Table(statement.Table, AccessCommand.CreateIndex));
+        if (Check(context, statement) is not var (table, name, definition))
         {
-            context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
             return;
         }
 
-        RequireRightToCompute(context, table, definition);
         uint id = IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
         SearchIndexDdl.Build(context, table.SpaceId, id, statement);
         PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
         context.Audit(CatalogKind.Index, "create", "created", name);
+    }
+
+    /// <summary>Checks the statement and the user's rights, without a lock. Returns null if IF NOT EXISTS skips the statement.</summary>
+    public static (TableDef Table, string Name, IndexDefinition Definition)? Check(DdlContext context, CreateIndexStatement statement)
+    {
+        TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
+        context.Schema = context.Catalog.SchemaOf(table);
+        StorageParameters.CheckIndex(statement.Storage);
+        IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
+        string name = statement.Name
+            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
+        if (context.IsTaken(name) && statement.IfNotExists)
+        {
+            context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
+            return null;
+        }
+
+        RequireRightToCompute(context, table, definition);
+        return (table, name, definition);
     }
 
     /// <summary>

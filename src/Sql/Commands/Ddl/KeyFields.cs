@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
-using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -42,15 +41,26 @@ internal static class KeyFields
     public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions, CodeOwner owner)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-        List<ColumnDef> columns = [.. table.Columns];
-        var spare = new Queue<ColumnDef>(columns.Where(column => column.IsKeyField && IndexOver(table, column.Ordinal) is null));
-        List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
-        parts.AddRange(definition.Keys.Select((key, i) => new IndexPart(key.Text is null ? key.Ordinal : Take(expressions.Keys[i].Type), key.Descending)));
+        (List<ColumnDef> columns, List<IndexPart> parts) = Lay(table, definition, expressions, usesSpare: true);
         context.PutTable(table, table.Name, columns);
         context.Reload();
         Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions, owner);
         context.Reload();
         return parts;
+    }
+
+    /// <summary>The table's columns with the fields of a new index, and the index's parts.</summary>
+    /// <param name="usesSpare">False if the fields must be NULL in all rows.</param>
+    public static (List<ColumnDef> Columns, List<IndexPart> Parts) Lay(
+        TableDef table, IndexDefinition definition, IndexExpressions expressions, bool usesSpare)
+    {
+        List<ColumnDef> columns = [.. table.Columns];
+        var spare = new Queue<ColumnDef>(
+            columns.Where(column => usesSpare && column.IsKeyField && IndexOver(table, column.Ordinal) is null));
+        List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
+        parts.AddRange(definition.Keys.Select((key, i) =>
+            new IndexPart(key.Text is null ? key.Ordinal : Take(expressions.Keys[i].Type), key.Descending)));
+        return (columns, parts);
 
         int Take(SqlType type)
         {
@@ -74,7 +84,7 @@ internal static class KeyFields
         context.Reload();
         Fill(context, table, index.Parts, index.Expressions!.Value, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
         context.PutIndex(index, index.Name, table.Columns);
-        context.Reload();
+        IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
     }
 
     /// <summary>Writes the table with a new column at <see cref="PlaceOfNewColumn"/>, which no row has a value for.</summary>
@@ -123,37 +133,9 @@ internal static class KeyFields
 
     private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
     {
-        var read = new List<int>();
-        bool callsRoutines = false;
-        (int Ordinal, BoundExpression Value)[] fields = [.. expressions.Map(e => ExpressionRewriter.Rewrite(e, AsParameter)).Fields(table, parts).OrderBy(field => field.Ordinal)];
-        ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [.. fields.Select(field => new PlanOutput("key", field.Value))]));
-        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, fields.Select(field => field.Ordinal), callsRoutines);
+        var values = new KeyFieldValues(table, parts, expressions);
+        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, values.Ordinals, values.CallsRoutines);
         using var execution = new DdlExecution(context, owner);
-        RowDecoder decoder = RowDecoder.InPlace(table, read);
-        ColumnCodec[] codecs = [.. fields.Select(field => TableCodecs.Of(table.Columns[field.Ordinal]))];
-        FieldRewrite.Run(context, table, spread, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
-        {
-            var row = new Datum[table.Columns.Count];
-            decoder.Decode(tuple, row);
-            execution.Context.Parameters = row;
-            using RowSource keys = plan.Execute(execution.Context).Rows!;
-            keys.MoveNext();
-            for (int i = 0; i < codecs.Length; i++)
-            {
-                codecs[i].Write(keys.Current[i], output);
-            }
-        });
-
-        BoundExpression? AsParameter(BoundExpression node)
-        {
-            callsRoutines |= node is BoundCall { Function.Definition.Stored: not null };
-            if (node is not BoundColumn column)
-            {
-                return null;
-            }
-
-            read.Add(column.Column);
-            return new BoundParameter(column.Column, column.Type);
-        }
+        FieldRewrite.Run(context, table, spread, values.Ordinals, (tuple, output) => values.Write(tuple, execution.Context, output));
     }
 }

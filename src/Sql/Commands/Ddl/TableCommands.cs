@@ -3,13 +3,14 @@ using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
+using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
 
-/// <summary>The commands on tables that do more than change the catalog: CREATE TABLE [AS], TRUNCATE and REINDEX.</summary>
+/// <summary>The commands on tables that do more than change the catalog: CREATE TABLE [AS], TRUNCATE and index builds.</summary>
 internal sealed class TableCommands(
     ICommandTransaction transaction, EvaluationContext evaluation, PendingNotices notices, ISpreadStatements spread,
-    IStatementRunner runner, IWriteChecks checks, DdlRunner ddl)
+    IStatementRunner runner, IWriteChecks checks, DdlRunner ddl, ITransactionEnd end, Database database)
 {
     public ValueTask<string> CreateAsync(CreateTableStatement create) =>
         ddl.RunAsync(create, "CREATE TABLE", context => Create(context, create));
@@ -67,6 +68,37 @@ internal sealed class TableCommands(
         }
 
         return "TRUNCATE TABLE";
+    }
+
+    public async ValueTask<string> CreateConcurrentlyAsync(CreateIndexStatement create)
+    {
+        bool isOwnTransaction = !transaction.IsInAnyBlock && transaction.Isolation == IsolationLevel.ReadCommitted;
+        using var build = new ConcurrentIndex(create, isOwnTransaction, database);
+        string tag = await ddl.RunAsync(create, "CREATE INDEX", build.Create).ConfigureAwait(false);
+        if (build.NeedsValidation)
+        {
+            await runner.WaitAsync(end.CommitAsync());
+            await ddl.RunAsync(create, tag, build.Validate).ConfigureAwait(false);
+        }
+
+        return tag;
+    }
+
+    /// <summary>Lets the table's users go on while the statement waits for a long transaction.</summary>
+    public ValueTask<string> DropConcurrentlyAsync(DropStatement drop)
+    {
+        var patient = new PatientLock();
+        return ddl.RunAsync(drop, context =>
+        {
+            context.LockCatalog();
+            if (drop.Names is [var name] && context.Catalog.FindIndex(name.Schema, name.Name) is var (table, _))
+            {
+                context.Gate.Require(AccessCommand.DropIndex, table);
+                patient.Take(context, table.SpaceId, TableLockMode.Exclusive);
+            }
+
+            return DropDdl.Run(context, drop);
+        });
     }
 
     public ValueTask<string> ReindexAsync(ReindexStatement reindex)

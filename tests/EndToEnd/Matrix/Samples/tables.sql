@@ -45,6 +45,12 @@ ALTER TABLE item ADD CONSTRAINT item_cheap CHECK (price < 50) NOT VALID;
 ALTER TABLE item REPLICA IDENTITY FULL;
 UPDATE item SET note = 'sale' WHERE id <= 10;
 DELETE FROM item WHERE id > 55;
+-- the older rows do not store these values
+ALTER TABLE part ADD COLUMN grade text NOT NULL DEFAULT 'a', ADD COLUMN weight int DEFAULT 2;
+ALTER TABLE part ALTER COLUMN grade SET DEFAULT 'b';
+CREATE INDEX CONCURRENTLY part_grade ON part (grade);
+CREATE INDEX CONCURRENTLY part_second ON part ((item + weight)) WHERE n = 2;
+UPDATE part SET weight = 3 WHERE item = 50;
 TRUNCATE emptied;
 INSERT INTO emptied SELECT generate_series(101, 110);
 DROP TABLE dropped;
@@ -64,6 +70,9 @@ INSERT INTO item (id, name, price) VALUES (101, 'dear', 70) => 23514
 INSERT INTO item (id, name, unit) VALUES (101, 'odd', 'l') => 23503
 INSERT INTO item (id, name) VALUES (101, repeat('x', 21)) => 22001
 INSERT INTO part VALUES (999, 1) => 23503
+SELECT count(*) || ' ' || sum(weight) FROM part WHERE grade = 'a' => 110 222
+SELECT item FROM part WHERE item + weight = 12 AND n = 2 => 10
+UPDATE part SET grade = NULL WHERE item = 1 => 23502
 DELETE FROM item WHERE id <= 5
 SELECT count(*) FROM part => 100
 INSERT INTO keyless VALUES (1, 'twice')

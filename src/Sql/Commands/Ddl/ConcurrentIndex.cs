@@ -1,0 +1,158 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// One CREATE INDEX CONCURRENTLY (docs/internals/schema-changes.md). <see cref="DdlRunner"/> calls a step again after each wait, and this
+/// object keeps the progress between the calls.
+/// </summary>
+/// <param name="isOwnTransaction">The transaction is READ COMMITTED, and has no other statement.</param>
+internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwnTransaction, Database database) : IDisposable
+{
+    /// <summary>So many changed rows take about a millisecond under the table's lock.</summary>
+    private const int FewChanges = 500;
+
+    private readonly PatientLock firstLock = new(), lastLock = new();
+    private KeyBackfill? backfill;
+    private IndexDraft? draft;
+
+    /// <summary>The announced row of <c>_index</c>; empty while there is no draft.</summary>
+    private byte[] draftRow = [];
+    private (uint Space, uint Id, string Name) invalid;
+    private bool isFilled, hasMoved;
+
+    /// <summary>True when <see cref="Create"/> has made an invalid index. <see cref="Validate"/> must follow its commit.</summary>
+    public bool NeedsValidation => backfill is not null;
+
+    public void Create(DdlContext context)
+    {
+        if (IndexDdl.Check(context, statement) is not var (table, name, definition))
+        {
+            return;
+        }
+
+        IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
+        bool needsTree = IndexDefinitions.Obstacle(table, definition, expressions) is null;
+        string? obstacle = Obstacle(context, table, needsTree);
+        if (obstacle is not null || !needsTree)
+        {
+            IndexDdl.Create(context, statement);
+            if (obstacle is not null)
+            {
+                context.Notice(SqlStates.SuccessfulCompletion, $"CONCURRENTLY has no effect {obstacle}: writers wait for the index");
+            }
+
+            return;
+        }
+
+        context.CheckFree(name);
+        (List<ColumnDef> columns, List<IndexPart> parts) = KeyFields.Lay(table, definition, expressions, usesSpare: false);
+        bool nullsAreEqual = statement.Clauses is { NullsAreEqual: true };
+        BuildDraft(SpaceRows.Index(
+            table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
+        context.LockCatalog();
+        CatchUp(context);
+        firstLock.Take(context, table.SpaceId, definition.IsComputed ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
+        if (!definition.IsComputed)
+        {
+            IndexDdl.Create(context, statement);
+            return;
+        }
+
+        context.PutTable(table, table.Name, columns);
+        context.Reload();
+        table = context.Catalog.FindTableBySpace(table.SpaceId)!;
+        uint id = IndexDdl.Add(context, table, name, statement.IsUnique, parts, statement.Clauses, definition);
+        IndexDdl.PutOptions(context, table, id, context.State.ExtrasOf(table.SpaceId).Indexes[id] with { IsInvalid = true });
+        context.Audit(CatalogKind.Index, "create", "created", name);
+        (invalid, backfill) = ((table.SpaceId, id, name), new KeyBackfill(database));
+    }
+
+    /// <summary>Fills the index's key fields, and lets queries use it.</summary>
+    public void Validate(DdlContext context)
+    {
+        TableDef? table = context.Catalog.FindTableBySpace(invalid.Space);
+        TableIndex index = table?.Indexes.FirstOrDefault(one => (one.Storage.Id, one.Name) == (invalid.Id, invalid.Name))
+            ?? throw new DbException(SqlStates.UndefinedObject, $"index \"{invalid.Name}\" was dropped or renamed during its build");
+        context.Schema = context.Catalog.SchemaOf(table!);
+        context.Gate.Require(AccessCommand.CreateIndex, table!);
+        Validate(context, table!, index);
+    }
+
+    /// <summary>Frees the draft here and at the replicas, unless the index takes it.</summary>
+    public void Dispose()
+    {
+        draft?.Dispose();
+        if (draftRow.Length > 0)
+        {
+            database.AnnouncedIndexes.Announce(draftRow, isWanted: false);
+        }
+
+        (draft, draftRow) = (null, []);
+    }
+
+    private void Validate(DdlContext context, TableDef table, TableIndex index)
+    {
+        if (!index.Options.IsInvalid)
+        {
+            return;
+        }
+
+        // Rows that have moved to another replicaset may be unfilled.
+        hasMoved |= context.IsSpread(table);
+        if (!hasMoved && !isFilled && backfill!.Continue(context, table, index) is { } pause)
+        {
+            throw new LockWaitException(pause);
+        }
+
+        isFilled = true;
+        context.LockCatalog();
+        lastLock.Take(context, table.SpaceId, TableLockMode.Exclusive);
+        if (hasMoved || context.IsSpread(table))
+        {
+            hasMoved = true;
+            KeyFields.Refill(context, table, index);
+            return;
+        }
+
+        // The table gets a new version, so that an older snapshot keeps the catalog in which the index is invalid.
+        context.PutTable(table, table.Name, table.Columns);
+        IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
+    }
+
+    /// <param name="needsTree">A search index needs no lock on the table.</param>
+    private string? Obstacle(DdlContext context, TableDef table, bool needsTree) =>
+        !isOwnTransaction ? "in a transaction block, or above READ COMMITTED"
+        : table.IsInTree ? "on a partitioned table or a partition"
+        : !needsTree ? null
+        : !context.MembersKnow(ClusterFeature.ConcurrentIndexes) ? "while an instance runs an older version"
+        : context.IsSpread(table) || context.MustLeaveHome(table) ? "on a table with rows at other replicasets"
+        : HasNoRoomForNulls() ? "for an expression index with NULLS NOT DISTINCT"
+        : null;
+
+    /// <summary>The unfilled keys of all older rows would be duplicates.</summary>
+    private bool HasNoRoomForNulls() =>
+        statement is { IsUnique: true, Where: null, Clauses.NullsAreEqual: true } && statement.Items.Any(item => item.Column is null);
+
+    private void BuildDraft(ReadOnlyMemory<byte> row)
+    {
+        if (draft is not { IsValid: true } || !row.Span.SequenceEqual(draftRow))
+        {
+            Dispose();
+            database.AnnouncedIndexes.Announce(row.Span, isWanted: true);
+            draftRow = row.ToArray();
+            draft = IndexDraft.Build(database, draftRow);
+        }
+    }
+
+    /// <summary>Stops when few changes are left, or when writers are faster than the draft.</summary>
+    private void CatchUp(DdlContext context)
+    {
+        for (int before = int.MaxValue; draft?.CatchUp() is { } changes and > FewChanges && changes < before; before = changes)
+        {
+            context.Evaluation.ThrowIfCancelled();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Gets a table's lock over several attempts of a DDL statement, without stopping the table's users for long. A queued request stops all
+/// later ones. So it first waits for the present holders outside of the queue, and then queues only for a short time.
+/// </summary>
+internal sealed class PatientLock
+{
+    private bool hasWaitedForHolders;
+
+    /// <summary>It doubles after each failure, so that the request succeeds at last among longer transactions.</summary>
+    private TimeSpan patience = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Returns when the lock is held, and throws <see cref="LockWaitException"/> otherwise.</summary>
+    public void Take(DdlContext context, uint spaceId, TableLockMode mode)
+    {
+        if (!hasWaitedForHolders && context.Transaction.WaitForHolders(spaceId, mode) is { } holders)
+        {
+            hasWaitedForHolders = true;
+            throw new LockWaitException(holders);
+        }
+
+        hasWaitedForHolders = false;
+        if (context.Transaction.LockTable(spaceId, mode).Wait is { } wait)
+        {
+            Task end = WaitAtMostAsync(wait, patience, context.Evaluation.Time);
+            patience *= 2;
+            throw new LockWaitException(end);
+        }
+    }
+
+    private static async Task WaitAtMostAsync(Task wait, TimeSpan limit, TimeProvider time)
+    {
+        try
+        {
+            await wait.WaitAsync(limit, time).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // The next attempt leaves the queue when its statement begins.
+        }
+    }
+}

@@ -1,0 +1,196 @@
+using Picodata.Core;
+using Picodata.Harness;
+using Picodata.Harness.Disk;
+using Picodata.Peers;
+using Picodata.Storage;
+using Picodata.Storage.Log;
+using Picodata.Unit.Golden;
+using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Transactions;
+using Xunit;
+
+namespace Picodata.Unit.Sql.SchemaChanges;
+
+/// <summary>CREATE INDEX CONCURRENTLY lets writers go on, and its index has all that they wrote.</summary>
+public sealed class ConcurrentIndexTests
+{
+    [Fact]
+    public async Task Writers_pass_while_the_build_waits_for_an_open_transaction()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("begin; update t set w = 100 where k = 1");
+        Task<string> build = await s.BlockAsync(s.B, "create unique index concurrently tw on t (w)");
+        Assert.Equal($"{{{s.A.ProcessId}}}", await s.C.LinesAsync($"select pg_blocking_pids({s.B.ProcessId})::text"));
+
+        await s.C.RunAsync("set lock_timeout = 1; insert into t values (10, 0, 200); delete from t where k = 2");
+        await s.C.RunAsync("update t set w = 2 where k = 3");
+        await s.A.RunAsync("commit");
+        await build;
+
+        Assert.Empty(s.B.Notices);
+        Assert.Equal("(3) (4) (5) (6) (7) (8) (9) (1) (10)", await s.C.RunAsync("select k from t where w > 0 order by w"));
+        await Sessions.FailsAsync(s.C, "insert into t values (11, 0, 200)", SqlStates.UniqueViolation);
+    }
+
+    [Theory]
+    [InlineData("update t set w = 2 where k = 1", SqlStates.UniqueViolation)]
+    [InlineData("update t set w = 100 where k = 1", SqlStates.QueryCanceled)]
+    public async Task A_failed_build_leaves_nothing(string write, string state)
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("begin; " + write);
+        Task<string> build = await s.BlockAsync(s.B, "create unique index concurrently tw on t (w)");
+        if (state == SqlStates.QueryCanceled)
+        {
+            s.B.Cancel();
+        }
+        else
+        {
+            await s.A.RunAsync("commit");
+        }
+
+        Assert.Equal(state, (await Assert.ThrowsAsync<DbException>(() => build)).SqlState);
+        Assert.Equal("(0)", await s.C.RunAsync("select count(*) from pg_class where relname = 'tw'"));
+        Assert.Empty(StateOf(s.Places.Bench.Database).Drafts);
+    }
+
+    [Fact]
+    public async Task Readers_pass_while_a_drop_waits_for_an_open_transaction()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("begin; select * from t");
+        Task<string> drop = await s.BlockAsync(s.B, "drop index concurrently tv");
+        Assert.Equal("(1)", await s.C.RunAsync("set lock_timeout = 1; select k from t where v = 10"));
+        await s.A.RunAsync("commit");
+        await drop;
+
+        Assert.Equal("(0)", await s.C.RunAsync("select count(*) from pg_class where relname = 'tv'"));
+    }
+
+    [Fact]
+    public async Task A_table_that_is_emptied_meanwhile_gets_the_new_rows()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("begin; update t set w = 100 where k = 1");
+        Task<string> build = await s.BlockAsync(s.B, "create index concurrently on t (w)");
+        await s.A.RunAsync("truncate t; insert into t values (50, 0, 5); commit");
+        await build;
+
+        Assert.Equal("(50)", await s.C.RunAsync("select k from t where w = 5"));
+    }
+
+    [Fact]
+    public async Task A_replica_builds_its_tree_before_the_index_arrives()
+    {
+        await using Sessions s = await OpenAsync();
+        Database primary = s.Places.Bench.Database;
+        await using Database replica = await ReplicaOfAsync(s);
+        await s.A.RunAsync("begin; update t set w = 100 where k = 1");
+        Task<string> build = await s.BlockAsync(s.B, "create index concurrently tw on t (w)");
+        await ShipAsync(primary, replica);
+        await Poll.UntilAsync(() => Task.FromResult(StateOf(replica).Drafts is [{ IsValid: true }]), pauseMs: 1);
+        IndexDraft draft = StateOf(replica).Drafts[0];
+
+        await s.A.RunAsync("delete from t where k = 2; commit");
+        await build;
+        await ShipAsync(primary, replica);
+
+        Assert.False(draft.IsValid, "the index did not take the draft's tree");
+        Assert.Equal(RowsByIndex(primary), RowsByIndex(replica));
+        Assert.Equal(8, RowsByIndex(replica).Count);
+    }
+
+    [Theory]
+    [InlineData("index concurrently tv on t (v)", "v >= 0")]
+    [InlineData("index concurrently tv on t ((v + 1))", "v + 1 > 0")]
+    [InlineData("unique index concurrently tv on t (k, (v % 7)) where v % 2 = 0", "k > -9000000 and v % 2 = 0")]
+    public async Task The_index_has_all_that_writers_did_during_its_build(string index, string condition)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync(clock: TimeProvider.System);
+        await using SqlClient builder = new(bench.Session()), writer = new(bench.Session());
+        await writer.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 12000) i");
+        var random = new Random(7);
+        Task<string> build = Task.Run(() => builder.RunAsync("create " + index));
+        for (int i = 0; i < 50 || !build.IsCompleted; i++)
+        {
+            int key = random.Next(1, 12_000);
+            await writer.RunAsync($"begin; update t set v = v + 1 where k = {key}; update t set k = -k where k = {12_000 - key}");
+            await writer.RunAsync($"delete from t where k = {key + 1}; insert into t values ({20_000 + i}, {key})");
+            await writer.RunAsync(i % 3 == 0 ? "rollback" : "commit");
+        }
+
+        await build;
+        string query = $"select count(*), sum(k), sum(v) from t indexed by @ where {condition}";
+        Assert.Empty(builder.Notices);
+        Assert.Contains("tv", await writer.LinesAsync("explain (costs off) " + query.Replace("@", "tv")));
+        Assert.Equal(await writer.RunAsync(query.Replace("@", "t_pkey")), await writer.RunAsync(query.Replace("@", "tv")));
+    }
+
+    [Fact]
+    public async Task An_expression_index_that_fails_is_invalid_until_reindex()
+    {
+        const string isValid = "select indisvalid::text from pg_index where indexrelid = 'tw'::regclass";
+        await using Sessions s = await OpenAsync();
+        await Sessions.FailsAsync(s.A, "create unique index concurrently tw on t ((w % 8))", SqlStates.UniqueViolation);
+        Assert.Equal("(false)", await s.A.RunAsync(isValid));
+        Assert.Equal("(1) (9)", await s.A.RunAsync("select k from t indexed by tw where w % 8 = 1 order by k"));
+        await Sessions.FailsAsync(s.A, "insert into t values (20, 0, 2) on conflict ((w % 8)) do nothing", "42P10");
+
+        await s.A.RunAsync("delete from t where k = 9; reindex index tw");
+        Assert.Equal("(true)", await s.A.RunAsync(isValid));
+        await Sessions.FailsAsync(s.A, "insert into t values (20, 0, 10)", SqlStates.UniqueViolation);
+    }
+
+    [Fact]
+    public async Task A_partial_index_holds_only_its_rows()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        await client.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 1000) i");
+        await client.RunAsync("create unique index on t (v) where k <= 10");
+        Assert.Equal(10, RowsByIndex(bench.Database).Count);
+
+        await client.RunAsync("update t set k = k + 5000 where k < 4; update t set k = 0 where k = 500; insert into t values (2000, 5)");
+        Assert.Equal(8, RowsByIndex(bench.Database).Count);
+        Assert.Equal("(0)", await client.RunAsync("select k from t where v = 500 and k <= 10"));
+        Assert.Equal("(1001)", await client.RunAsync("select count(*) from t indexed by t_v_idx where v > 0"));
+        await Sessions.FailsAsync(client, "insert into t values (1, 5)", SqlStates.UniqueViolation);
+    }
+
+    private static async Task<Sessions> OpenAsync()
+    {
+        Sessions sessions = await Sessions.OpenAsync(1);
+        await sessions.A.RunAsync("alter table t add w int; update t set w = k");
+        return sessions;
+    }
+
+    private static SpaceState StateOf(Database database) => database.Engine.Catalog.Find(database.Schema.Space("t")!.Id)!.State;
+
+    /// <summary>The rows of the table's newest index.</summary>
+    private static List<string> RowsByIndex(Database database)
+    {
+        SpaceDef space = database.Schema.Space("t")!;
+        using Transaction reader = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        reader.BeginStatement();
+        return Storage.TestEngine.Rows(reader, space.Id, space.Indexes[^1].Id);
+    }
+
+    private static async Task<Database> ReplicaOfAsync(Sessions sessions)
+    {
+        Database primary = sessions.Places.Bench.Database;
+        var environment = new StorageEnvironment(new ModelledDisk()) { Time = new QuietTime(), Random = new Random(1) };
+        Database replica = await Database.OpenAsync(primary.Options, environment, CancellationToken.None);
+        await ShipAsync(primary, replica);
+        return replica;
+    }
+
+    private static async Task ShipAsync(Database from, Database to)
+    {
+        await from.WaitDurableAsync(from.AppliedLsn, CancellationToken.None);
+        using LogCatchUp log = from.OpenCatchUp(to.LogLsn)!;
+        while (log.TryRead(1 << 20, out ReadOnlyMemory<byte> rows))
+        {
+            await to.WaitDurableAsync(to.ApplyShipped(rows.ToArray(), to.LogLsn), CancellationToken.None);
+        }
+    }
+}
