@@ -41,7 +41,9 @@ internal static class BoundForms
     }
 
     private static Lazy<IndexExpressions> Defer(ComputedIndex index) =>
-        new(() => IndexExpressions.Bind(index.Catalog, index.Table, index.Definition), LazyThreadSafetyMode.PublicationOnly);
+        new(
+            () => ExclusionKeys.InTree(index.Definition, IndexExpressions.Bind(index.Catalog, index.Table, index.Definition)),
+            LazyThreadSafetyMode.PublicationOnly);
 
     private sealed record BoundDefaults(long CatalogVersion, BoundExpression[] Values);
 }

@@ -15,11 +15,13 @@ internal sealed record SearchKey(TableIndex Index, SearchClass Class, IndexExpre
     public BoundExpression Value => Expressions.Keys[0];
 
     /// <summary>The keys of all of a table's indexes that can be searched.</summary>
-    public static IEnumerable<SearchKey> Of(TableDef table) => table.UnbuiltIndexes.SelectMany(index => Of(table, index));
+    public static IEnumerable<SearchKey> Of(TableDef table) =>
+        table.UnbuiltIndexes.Concat(table.ComputedIndexes).SelectMany(index => Of(table, index));
 
     /// <summary>Empty for an index that is kept only in the catalog.</summary>
     public static SearchKey[] Of(TableDef table, TableIndex index) =>
-        index.IsBuilt || table.PartitionLink is not null ? [] : Known.GetValue(index, _ => Find(table, index));
+        index is { IsBuilt: true, IsExclusion: false } || table.PartitionLink is not null ? []
+        : Known.GetValue(index, _ => Find(table, index));
 
     /// <summary>A search index is updated outside of any session, where no stored function can run.</summary>
     public static bool CallsStoredFunction(IndexExpressions expressions) =>
@@ -35,7 +37,7 @@ internal sealed record SearchKey(TableIndex Index, SearchClass Class, IndexExpre
         IndexExpressions all;
         try
         {
-            all = index.Expressions?.Value ?? OfColumns(table, index);
+            all = ExclusionKeys.Declared(index) ?? OfColumns(table, index);
         }
         catch (DbException error) when (!RunningStatement.IsInterruption(error))
         {

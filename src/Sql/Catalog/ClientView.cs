@@ -13,7 +13,7 @@ internal static class ClientView
 
     public static string SchemaOf(Relation relation) => relation is TableDef { IsSystem: true } ? "pg_catalog" : relation.Schema;
 
-    /// <summary>True when the index stands for a PRIMARY KEY or UNIQUE constraint.</summary>
+    /// <summary>True when the index stands for a PRIMARY KEY, UNIQUE or exclusion constraint.</summary>
     public static bool IsConstraint(TableDef table, TableIndex index) => index.IsPrimary || index.IsConstraint;
 
     /// <summary>True when a constraint of any kind has the name.</summary>

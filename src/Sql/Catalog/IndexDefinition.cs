@@ -16,12 +16,16 @@ public sealed record IndexKey(int Ordinal, string? Text, bool Descending)
     /// <summary>Null for the type's default.</summary>
     public string? OperatorClass { get; init; }
 
-    internal bool IsPlain => Text is null && NullsFirst == Descending && Collation is null && OperatorClass is null;
+    /// <summary>The operator of an element of an exclusion constraint; null in other indexes.</summary>
+    public string? Operator { get; init; }
+
+    internal bool IsPlain => Text is null && NullsFirst == Descending && Collation is null && OperatorClass is null && Operator is null;
 }
 
 /// <summary>
 /// What CREATE INDEX said beyond a list of columns. Kept in <see cref="IndexOptions"/> as
 /// [method, predicate, name, [[ordinal, text, descending, nulls first, collation, operator class]]].
+/// A key of an exclusion constraint has its operator as a seventh element.
 /// </summary>
 /// <param name="Predicate">WHERE as SQL; null for an index of all rows.</param>
 public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys, string? Predicate)
@@ -31,8 +35,10 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
     /// <summary>The name of an index that has no tree, and so no row of <c>_index</c>. Null for the others.</summary>
     public string? UnbuiltName { get; init; }
 
-    /// <summary>It has an expression or a predicate.</summary>
-    public bool IsComputed => Predicate is not null || Keys.Any(key => key.Text is not null);
+    /// <summary>It has an expression, a predicate, or a range of an exclusion constraint.</summary>
+    public bool IsComputed => Predicate is not null || Keys.Any(key => key.Text is not null || ExclusionOperators.IsOfRanges(key.Operator));
+
+    public bool IsExclusion => Keys is [{ Operator: not null }, ..];
 
     /// <summary>The row of <c>_index</c> says all of it.</summary>
     internal bool IsPlain => Method == Btree && Predicate is null && Keys.All(key => key.IsPlain);
@@ -59,13 +65,17 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
         row.WriteArrayHead(Keys.Count);
         foreach (IndexKey key in Keys)
         {
-            row.WriteArrayHead(6);
+            row.WriteArrayHead(key.Operator is null ? 6 : 7);
             row.WriteInt64(key.Ordinal);
             TableExtras.WriteNullable(row, key.Text);
             row.WriteBoolean(key.Descending);
             row.WriteBoolean(key.NullsFirst);
             TableExtras.WriteNullable(row, key.Collation);
             TableExtras.WriteNullable(row, key.OperatorClass);
+            if (key.Operator is not null)
+            {
+                row.WriteString(key.Operator);
+            }
         }
     }
 
@@ -77,12 +87,13 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
         var keys = new IndexKey[row.ReadArrayHead()];
         for (int i = 0; i < keys.Length; i++)
         {
-            row.ReadArrayHead();
+            int count = row.ReadArrayHead();
             keys[i] = new IndexKey((int)row.ReadInt64(), TableExtras.ReadNullable(ref row), row.ReadBoolean())
             {
                 NullsFirst = row.ReadBoolean(),
                 Collation = TableExtras.ReadNullable(ref row),
                 OperatorClass = TableExtras.ReadNullable(ref row),
+                Operator = count > 6 ? row.ReadString() : null,
             };
         }
 

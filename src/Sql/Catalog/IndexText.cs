@@ -20,6 +20,12 @@ internal class IndexText(TableDef table, TableIndex index)
     /// <summary>CREATE INDEX from USING on.</summary>
     public string Tail => $"USING {index.Definition.Method} ({Keys}){Include}{Nulls}{Where}";
 
+    /// <summary>An exclusion constraint, without its name and deferral.</summary>
+    public string Exclusion =>
+        $"EXCLUDE USING {index.Definition.Method} "
+        + $"({string.Join(", ", index.Keys.Select((key, i) => $"{Column(i)}{Options(key)} WITH {key.Operator}"))}){Include}"
+        + (index.Definition.Predicate is { } text ? $" WHERE ({PrintPredicate(text)})" : "");
+
     /// <summary>A key without its options, or a column of INCLUDE.</summary>
     /// <param name="place">From 0.</param>
     public string Column(int place)

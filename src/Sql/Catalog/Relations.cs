@@ -77,8 +77,8 @@ public sealed record ColumnDef(string Name, SqlType Type)
     public bool IsNullableInFiles => IsNullable || Missing is not null;
 
     /// <summary>The MessagePack of the column's value in a stored row.</summary>
-    public ReadOnlySpan<byte> FieldIn(scoped ref Types.TupleReader row) =>
-        row.Raw(Ordinal) is { IsEmpty: false } stored ? stored : AbsentField;
+    public ReadOnlySpan<byte> FieldIn(ReadOnlySpan<byte> tuple) =>
+        new Types.TupleReader(tuple).Raw(Ordinal) is { IsEmpty: false } stored ? stored : AbsentField;
 }
 
 /// <summary>What kind of relation a name stands for; the letters are pg_class.relkind's.</summary>
@@ -183,8 +183,11 @@ public sealed class TableIndex
 
     public IndexOptions Options { get; init; } = IndexOptions.None;
 
-    /// <summary>A UNIQUE constraint that may be broken until it is checked.</summary>
+    /// <summary>A UNIQUE or exclusion constraint that may be broken until it is checked.</summary>
     public bool IsDeferrable => Options.Deferral != Parsing.Deferral.None;
+
+    /// <summary>An exclusion constraint. Its parts and expressions are in <see cref="ExclusionOperators.TreeOrder"/>.</summary>
+    public bool IsExclusion => Options.Definition is { IsExclusion: true };
 
     /// <summary>Ordinals of its keys (-1 for an expression), then those of INCLUDE.</summary>
     public IReadOnlyList<int> Ordinals => [.. Keys.Select(key => key.Ordinal), .. Options.Include];
@@ -192,7 +195,7 @@ public sealed class TableIndex
     /// <summary>True for index 0.</summary>
     public required bool IsPrimary { get; init; }
 
-    /// <summary>True when it was made for a UNIQUE constraint, not by CREATE UNIQUE INDEX.</summary>
+    /// <summary>True when it was made for a UNIQUE or exclusion constraint, not by CREATE UNIQUE INDEX.</summary>
     public bool IsConstraint { get; init; }
 
     /// <summary>False for kinds that cannot be scanned in order by us (RTREE, BITSET, parts with JSON paths), and for an invalid one.</summary>

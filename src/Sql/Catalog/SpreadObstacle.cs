@@ -21,6 +21,7 @@ public sealed class SpreadObstacle
         KeyType,
         NoPrimaryKey,
         UniqueKey,
+        Exclusion,
         DeferrableKey,
     }
 
@@ -35,6 +36,7 @@ public sealed class SpreadObstacle
         Cause.KeyType => "key_type",
         Cause.NoPrimaryKey => "no_primary_key",
         Cause.UniqueKey => "unique_key",
+        Cause.Exclusion => "exclusion",
         _ => "deferrable_key",
     };
 
@@ -45,6 +47,7 @@ public sealed class SpreadObstacle
         Cause.KeyType => $"the type of column \"{culprit}\" cannot be in a distribution key",
         Cause.NoPrimaryKey => "it has DISTRIBUTED BY and no primary key",
         Cause.UniqueKey => $"key \"{culprit}\" does not contain the distribution key ({Key})",
+        Cause.Exclusion => $"it has exclusion constraint \"{culprit}\"",
         _ => $"key \"{culprit}\" is deferrable",
     };
 
@@ -55,6 +58,7 @@ public sealed class SpreadObstacle
         Cause.KeyType => $"{Recreate} that is DISTRIBUTED BY an integer, text, uuid or date column",
         Cause.NoPrimaryKey => $"add a primary key that contains ({Key})",
         Cause.UniqueKey => $"replace \"{culprit}\" by a key that contains ({Key}), or {Recreate} with another DISTRIBUTED BY",
+        Cause.Exclusion => $"drop constraint \"{culprit}\"",
         _ => $"replace \"{culprit}\" by a key that is NOT DEFERRABLE",
     };
 
@@ -80,6 +84,11 @@ public sealed class SpreadObstacle
         if (table.Replicaset is null && OfKeys(table) is { } ofKeys)
         {
             return ofKeys;
+        }
+
+        if (table.Indexes.FirstOrDefault(index => index.IsExclusion) is { } exclusion)
+        {
+            return new SpreadObstacle(table, Cause.Exclusion, exclusion.Name);
         }
 
         return table.Indexes.FirstOrDefault(index => index.IsDeferrable) is { } deferrable

@@ -33,7 +33,7 @@ public sealed partial class SqlParser
     {
         Keyword.Constraint or Keyword.Unique or Keyword.Check or Keyword.Foreign => true,
         Keyword.Primary => true,
-        _ => IsWord("exclude") && Peek(1).Keyword == Keyword.Using,
+        _ => IsWord("exclude") && (Peek(1).Keyword == Keyword.Using || Peek(1).Kind == TokenKind.LeftParen),
     };
 
     private ColumnDefinition ParseColumn()
@@ -149,7 +149,7 @@ public sealed partial class SqlParser
         return new CheckConstraint(condition, text);
     }
 
-    private (Expr Condition, string Text) ParseCheckBody()
+    internal (Expr Condition, string Text) ParseCheckBody()
     {
         Expect(TokenKind.LeftParen);
         int start = _tokens[_at].Start;
@@ -190,7 +190,7 @@ public sealed partial class SqlParser
         return isAlways ? new GeneratedConstraint(value, text) : throw ErrorAt(value.Position, "for a generated column, GENERATED ALWAYS must be specified", Core.SqlStates.SyntaxError);
     }
 
-    private KeyClauses? ParseKeyClauses(bool nullsAreEqual)
+    internal KeyClauses? ParseKeyClauses(bool nullsAreEqual)
     {
         List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];
         if (Word == Keyword.With && Peek(1).Kind == TokenKind.LeftParen)
@@ -235,7 +235,8 @@ public sealed partial class SqlParser
                 constraint = ParseForeignKey();
                 break;
             default:
-                throw IsWord("exclude") ? ErrorAt(position, "exclusion constraints are not supported", Core.SqlStates.FeatureNotSupported) : SyntaxError();
+                constraint = AcceptWord("exclude") ? new IndexParser(this).ParseExclusion() : throw SyntaxError();
+                break;
         }
 
         SkipDeferrability();
@@ -251,7 +252,7 @@ public sealed partial class SqlParser
         }
 
         bool nullsAreEqual = !isPrimary && ParseEqualNulls();
-        List<IndexItem> items = ParseIndexItems();
+        List<IndexItem> items = new IndexParser(this).ParseItems();
         KeyClauses? clauses = ParseKeyClauses(nullsAreEqual);
         return isPrimary ? new TablePrimaryKey(items, clauses) : new TableUnique(items, clauses);
     }

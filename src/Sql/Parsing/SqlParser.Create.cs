@@ -272,7 +272,7 @@ public sealed partial class SqlParser
         Expect(Keyword.On);
         ObjectName table = ParseTableName();
         string? method = Accept(Keyword.Using) ? Label() : null;
-        List<IndexItem> items = ParseIndexItems();
+        List<IndexItem> items = new IndexParser(this).ParseItems();
         List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];
         KeyClauses? clauses = ClausesOf(include, ParseEqualNulls(), Deferral.None);
         List<(string, string?)> storage = Accept(Keyword.With) ? ParseStorageParameters() : [];
@@ -300,41 +300,36 @@ public sealed partial class SqlParser
         };
     }
 
-    private List<IndexItem> ParseIndexItems()
+    internal IndexItem ParseIndexItem()
     {
-        var items = new List<IndexItem>();
-        Expect(TokenKind.LeftParen);
-        do
+        int position = Position, first = _at;
+        bool isPrimary = Kind == TokenKind.LeftParen || (Kind == TokenKind.Word && Peek(1).Kind == TokenKind.LeftParen);
+        Expr expr = isPrimary ? ParsePrimary() : ParseNamed();
+        int parentheses = _tokens[first].Kind == TokenKind.LeftParen ? 1 : 0;
+        Token last = _tokens[_at - 1 - parentheses];
+        string text = _sql[_tokens[first + parentheses].Start..(last.Start + last.Length)];
+        string? collation = SkipCollation(), operatorClass = null;
+        if (expr is CollateExpr collate)
         {
-            int position = Position, first = _at;
-            Expr expr = Kind == TokenKind.LeftParen || (Kind == TokenKind.Word && Peek(1).Kind == TokenKind.LeftParen) ? ParsePrimary() : ParseNamed();
-            int parentheses = _tokens[first].Kind == TokenKind.LeftParen ? 1 : 0;
-            Token last = _tokens[_at - 1 - parentheses];
-            string text = _sql[_tokens[first + parentheses].Start..(last.Start + last.Length)];
-            string? collation = SkipCollation(), operatorClass = null;
-            if (expr is CollateExpr collate)
-            {
-                (expr, collation) = (collate.Operand, collation ?? collate.Collation.Name);
-            }
-
-            if (IsColumnName() && Word != Keyword.Nulls)
-            {
-                operatorClass = ParseAnyName().Name;
-            }
-
-            bool isDescending = Accept(Keyword.Desc);
-            if (!isDescending)
-            {
-                Accept(Keyword.Asc);
-            }
-
-            NullsOrder nulls = ParseNullsOrder();
-            IndexItem item = expr is ColumnExpr { Parts: [var column] } ? new(column, null, isDescending, nulls) : new(null, expr, isDescending, nulls) { Text = text };
-            items.Add(item with { Position = position, Collation = collation, OperatorClass = operatorClass });
+            (expr, collation) = (collate.Operand, collation ?? collate.Collation.Name);
         }
-        while (Accept(TokenKind.Comma));
-        Expect(TokenKind.RightParen);
-        return items;
+
+        if (IsColumnName() && Word != Keyword.Nulls)
+        {
+            operatorClass = ParseAnyName().Name;
+        }
+
+        bool isDescending = Accept(Keyword.Desc);
+        if (!isDescending)
+        {
+            Accept(Keyword.Asc);
+        }
+
+        NullsOrder nulls = ParseNullsOrder();
+        IndexItem item = expr is ColumnExpr { Parts: [var column] }
+            ? new(column, null, isDescending, nulls)
+            : new(null, expr, isDescending, nulls) { Text = text };
+        return item with { Position = position, Collation = collation, OperatorClass = operatorClass };
     }
 
     private Statement ParseCreateView(int position, bool orReplace, bool isTemporary)

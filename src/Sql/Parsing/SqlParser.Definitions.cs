@@ -36,7 +36,7 @@ public sealed partial class SqlParser
         return areEqual;
     }
 
-    private Deferral ParseDeferral()
+    internal Deferral ParseDeferral()
     {
         int position = Position;
         bool? isDeferrable = null;

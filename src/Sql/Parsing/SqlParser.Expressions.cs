@@ -133,7 +133,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>Eats an operator token or OPERATOR(schema.symbol).</summary>
-    private string OperatorSymbol()
+    internal string OperatorSymbol()
     {
         StackGuard.Check();
         if (Word == Keyword.Operator)

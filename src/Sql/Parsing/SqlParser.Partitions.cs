@@ -20,7 +20,7 @@ public sealed partial class SqlParser
         Expect(Keyword.By);
         int position = Position;
         string method = Label();
-        List<IndexItem> keys = ParseIndexItems();
+        List<IndexItem> keys = new IndexParser(this).ParseItems();
         return keys.Find(key => key.IsDescending || key.Nulls != NullsOrder.Default) is { } ordered
             ? throw ErrorAt(ordered.Position, "a partition key has no ASC, DESC or NULLS")
             : new PartitionByClause(method, keys) { Position = position };

@@ -48,7 +48,7 @@ public sealed partial class SqlParser
         ExpectWord("extension");
         bool ifNotExists = AcceptIfNotExists();
         string name = Label();
-        bool isInstalled = (ifNotExists && name == "plpgsql") || name is "pg_trgm" or "pg_stat_statements";
+        bool isInstalled = (ifNotExists && name == "plpgsql") || name is "btree_gist" or "pg_trgm" or "pg_stat_statements";
         if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto"))
         {
             return Unsupported($"CREATE EXTENSION {name}");

@@ -25,7 +25,7 @@ internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IRe
 
     public static bool MayApply(BoundTableSource table, IReadOnlyList<BoundExpression> conditions) =>
         table is { IndexedBy: null, Table.PrimaryIndex: not null }
-        && (table.Table.UnbuiltIndexes.Count > 0 || conditions.Any(condition => condition is BoundOr));
+        && (SearchKey.Of(table.Table).Any() || conditions.Any(condition => condition is BoundOr));
 
     /// <summary>Adds a lookup to an access, if one can pay.</summary>
     public Access Narrow(Access access, IReadOnlyList<BoundExpression> conditions)

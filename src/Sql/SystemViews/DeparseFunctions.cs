@@ -64,7 +64,7 @@ internal static class DeparseFunctions
             {
                 if (CatalogOids.IndexConstraint(index.Oid) == oid)
                 {
-                    return Deparser.Constraint(table, index);
+                    return index.IsExclusion ? Deparser.Exclusion(table, index, context, isPretty) : Deparser.Constraint(table, index);
                 }
             }
 

@@ -60,7 +60,8 @@ internal static class IndexRows
         .Set("indrelid", table.Oid)
         .Set("indnatts", index.Ordinals.Count)
         .Set("indnkeyatts", index.Keys.Count)
-        .Set("indisunique", index.IsUnique || index.IsDeferrable)
+        .Set("indisunique", IndexShapes.IsUnique(index))
+        .Set("indisexclusion", index.IsExclusion)
         .Set("indnullsnotdistinct", index.Storage.NullsAreEqual)
         .Set("indisprimary", index.IsPrimary)
         .Set("indimmediate", !index.IsDeferrable)
@@ -82,7 +83,7 @@ internal static class IndexRows
     {
         List<string> names = IndexColumnNames.Of(table, index.Keys, index.Options.Include.Select(ordinal => table.Columns[ordinal].Name));
         return index.Ordinals.Select((ordinal, i) => ordinal < 0
-            ? new ColumnDef(names[i], index.Expressions!.Value.Keys[i].Type)
+            ? new ColumnDef(names[i], ExclusionKeys.Declared(index)!.Keys[i].Type)
             : table.Columns[ordinal] with { Name = names[i], IsNullable = true, DefaultText = null, Identity = IdentityKind.None });
     }
 
@@ -92,11 +93,12 @@ internal static class IndexRows
         {
             foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => ClientView.IsConstraint(table, index)))
             {
-                yield return Constraint(scan, table, CatalogOids.IndexConstraint(index.Oid), ConstraintName(table, index), index.IsPrimary ? "p" : "u")
+                string type = index.IsPrimary ? "p" : index.IsExclusion ? "x" : "u";
+                yield return Constraint(scan, table, CatalogOids.IndexConstraint(index.Oid), ConstraintName(table, index), type)
                     .Set("conindid", index.Oid)
                     .Set("condeferrable", index.IsDeferrable)
                     .Set("condeferred", index.Options.Deferral == Parsing.Deferral.Deferred)
-                    .SetArray("conkey", index.Parts.Select(part => (long)part.Ordinal + 1))
+                    .SetArray("conkey", index.Keys.Select(key => (long)key.Ordinal + 1))
                     .OfKey(scan, table, index)
                     .Done();
             }
@@ -138,7 +140,7 @@ internal static class IndexRows
         .Set("confdeltype", " ")
         .Set("confmatchtype", " ")
         .Set("conislocal", true)
-        .Set("connoinherit", type is "p" or "u" or "t");
+        .Set("connoinherit", type is "p" or "u" or "x" or "t");
 
     /// <summary>Ordinals of the columns that a check names.</summary>
     public static IEnumerable<int> ColumnsIn(TableDef table, CheckDef check) =>

@@ -76,6 +76,12 @@ internal sealed class TableScript
             yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(Renamed(index.Name))} ON {InSchema(name)} {new IndexText(table, index).Tail}";
         }
 
+        foreach (TableIndex index in table.Indexes.Where(index => index.IsExclusion))
+        {
+            string constraint = Identifiers.Quote(Renamed(index.Name));
+            yield return $"ALTER TABLE {InSchema(name)} ADD CONSTRAINT {constraint} {Deparser.Exclusion(table, index)}";
+        }
+
         foreach (string comment in Comments())
         {
             yield return comment;
@@ -99,7 +105,8 @@ internal sealed class TableScript
         IEnumerable<string> parts =
         [
             .. SystemScan.ColumnsOf(table).Select(Column),
-            .. ClientView.IndexesOf(table).Where(index => index.IsPrimary || index.IsConstraint).OrderByDescending(index => index.IsPrimary)
+            .. ClientView.IndexesOf(table).Where(index => index.IsPrimary || index is { IsConstraint: true, IsExclusion: false })
+                .OrderByDescending(index => index.IsPrimary)
                 .Select(index => $"CONSTRAINT {Identifiers.Quote(Renamed(index.Name))} {Deparser.Constraint(table, index, Parts(index))}"),
             .. table.Checks.Where(check => !check.IsNotValid).Select(check => $"CONSTRAINT {Identifiers.Quote(check.Name)} CHECK ({check.Text})"),
         ];

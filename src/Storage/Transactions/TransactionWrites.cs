@@ -60,7 +60,7 @@ public sealed unsafe partial class Transaction
     /// Before every write, under the gate: the transaction may write, in REPEATABLE READ it has its view, and what it has read, or locked, was not taken back
     /// since (40001): else a row that it holds could be gone, and the write would tell something that never was.
     /// </summary>
-    private void BeginChange()
+    internal void BeginChange()
     {
         if (IsReadOnly)
         {
@@ -187,7 +187,7 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>The overlay of a table that is going to be written, with its Write lock; or the task to wait for.</summary>
-    private Task? OverlayToWrite(uint spaceId, out SpaceOverlay overlay)
+    internal Task? OverlayToWrite(uint spaceId, out SpaceOverlay overlay)
     {
         if (overlays is not null && overlays.TryGetValue(spaceId, out SpaceOverlay? existing))
         {

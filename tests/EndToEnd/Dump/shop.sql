@@ -30,6 +30,8 @@ create table "Order" (
     span interval,
     unique (customer, code));
 create table event (at timestamp, what text, number integer generated always as identity);
+create table stay (id int primary key, room int, a date, b date, during int4range, exclude using gist (during with &&) deferrable,
+    constraint stay_once exclude using gist (daterange(a, b, '[]') with &&, int4range(room, room + 1) with &&) where (room > 0));
 create table pair (a int, b int, note text, primary key (a, b), constraint one_note unique nulls not distinct (note) deferrable initially deferred);
 create unlogged table cache (key text primary key, value text);
 create index order_by_price on "Order" (price desc, customer) include (code);

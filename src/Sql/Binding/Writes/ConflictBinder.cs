@@ -16,6 +16,7 @@ internal static class ConflictBinder
         TableIndex? arbiter = clause.Constraint is not null
             ? Arbiters(table, written.Source.Range).FirstOrDefault(
                 one => one.Name == clause.Constraint || (one.Index.IsPrimary && table.PrimaryKeyName == clause.Constraint)).Index
+                ?? table.Indexes.FirstOrDefault(index => index.IsExclusion && index.Name == clause.Constraint)
                 ?? throw Error(
                     SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist",
                     clause.Position)
@@ -23,8 +24,15 @@ internal static class ConflictBinder
         if (arbiter?.IsDeferrable ?? (clause.Action == Parsing.ConflictAction.Nothing && table.Indexes.Any(i => i.IsDeferrable)))
         {
             throw Error(
-                SqlStates.ObjectNotInPrerequisiteState, "ON CONFLICT does not support deferrable unique constraints as arbiters",
-                clause.Position);
+                SqlStates.ObjectNotInPrerequisiteState,
+                "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters", clause.Position);
+        }
+
+        if (arbiter is { IsExclusion: true } && clause.Action != Parsing.ConflictAction.Nothing)
+        {
+            throw Error(
+                SqlStates.WrongObjectType,
+                $"ON CONFLICT DO {clause.Action.ToString().ToUpperInvariant()} not supported with exclusion constraints", clause.Position);
         }
 
         if (clause.Action != Parsing.ConflictAction.Update)

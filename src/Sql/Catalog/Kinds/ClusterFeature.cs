@@ -93,6 +93,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature Scrubbing { get; } = new("a comparison of replicas", Releases.V030);
 
+    public static ClusterFeature ExclusionConstraints { get; } = new("an exclusion constraint", Releases.V030);
+
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);
 
     public static ClusterFeature WritePrivileges { get; } =

@@ -26,7 +26,7 @@ internal static class IndexShapes
 
     public static bool IsHidden(TableIndex index) => index.Name.StartsWith(HiddenPrefix, StringComparison.Ordinal);
 
-    public static bool IsUnique(TableIndex index) => index.IsUnique || index.IsDeferrable;
+    public static bool IsUnique(TableIndex index) => index.IsUnique || index is { IsDeferrable: true, IsExclusion: false };
 
     /// <summary>Equal for indexes that hold and refuse the same rows.</summary>
     public static string Of(TableDef table, TableIndex index) => $"{IsUnique(index)} {index.Options.Deferral} {new IndexText(table, index).Tail}";

@@ -128,7 +128,11 @@ internal sealed partial class AlterTable
     /// <summary>Drops the indexes whose expressions, or whether they can be built at all, depend on the column's type. Gives what they were.</summary>
     private TableIndex[] DropIndexesForType(ColumnDef column)
     {
-        TableIndex[] indexes = [.. table.AllIndexes.Where(index => index.IsBuilt ? index.Definition.Reads(column.Name) : index.Uses(column))];
+        TableIndex[] indexes =
+        [
+            .. table.AllIndexes.Where(
+                index => index is { IsBuilt: true, IsExclusion: false } ? index.Definition.Reads(column.Name) : index.Uses(column)),
+        ];
         foreach (TableIndex index in indexes)
         {
             DropDdl.Delete(context, table, index);

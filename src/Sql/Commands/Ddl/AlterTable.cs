@@ -532,7 +532,7 @@ internal sealed partial class AlterTable
         while (cursor.MoveNext())
         {
             context.Evaluation.ThrowIfCancelled();
-            if (new Storage.Files.MsgPackReader(FieldRewrite.FieldOf(cursor.Current, table.Columns[ordinal])).NextIsNil)
+            if (new Storage.Files.MsgPackReader(table.Columns[ordinal].FieldIn(cursor.Current)).NextIsNil)
             {
                 throw HasNulls(table, table.Columns[ordinal].Name);
             }
@@ -700,6 +700,9 @@ internal sealed partial class AlterTable
                 uint id = IndexDdl.Add(context, table, index, true, parts, unique.Clauses);
                 TableExtras extras = context.State.ExtrasOf(table.SpaceId);
                 context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints, id] });
+                break;
+            case TableExclusion exclusion:
+                ExclusionDdl.Add(context, table, exclusion);
                 break;
             case TableUsingIndex existing:
                 AddUsingIndex(existing);

@@ -253,6 +253,9 @@ internal sealed class CreateTable
             case TableCheck check:
                 AddCheck(constraint.Name, check.Text, null);
                 break;
+            case TableExclusion:
+                // Its expressions are bound against the finished table, so Write adds it.
+                break;
             default:
                 foreignKeys.Add((TableForeignKey)constraint);
                 break;
@@ -373,6 +376,7 @@ internal sealed class CreateTable
 
         context.PutExtras(id, new TableExtras { PrimaryKeyName = hasKey ? indexName : null, Checks = checks, UniqueConstraints = constraints, Indexes = indexes, IsEmptiedAtCommit = statement.OnCommit == "delete rows" });
         Validate();
+        ExclusionDdl.AddToNew(context, id, statement);
         if (tier is not null && tier.Name != context.HomeTier)
         {
             CheckTier(distribution, isUnlogged);

@@ -41,12 +41,6 @@ internal static class FieldRewrite
         return output.ToArray();
     }
 
-    public static ReadOnlySpan<byte> FieldOf(ReadOnlySpan<byte> tuple, ColumnDef column)
-    {
-        var reader = new TupleReader(tuple);
-        return column.FieldIn(ref reader);
-    }
-
     /// <summary>Replaces the output with the tuple's primary key.</summary>
     public static void WriteKey(TableDef table, ReadOnlySpan<byte> tuple, MsgPackWriter output)
     {
@@ -54,7 +48,7 @@ internal static class FieldRewrite
         output.WriteArrayHead(table.PrimaryIndex!.Parts.Count);
         foreach (IndexPart part in table.PrimaryIndex.Parts)
         {
-            output.WriteRaw(FieldOf(tuple, table.Columns[part.Ordinal]));
+            output.WriteRaw(table.Columns[part.Ordinal].FieldIn(tuple));
         }
     }
 

@@ -238,7 +238,7 @@ internal static class ForeignKeyDdl
 
         if (key.IndexIn(parent) is null)
         {
-            throw parent.Indexes.Any(index => index.IsDeferrable && key.Covers(index))
+            throw parent.Indexes.Any(index => IndexShapes.IsUnique(index) && key.Covers(index))
                 ? new DbException(SqlStates.ObjectNotInPrerequisiteState, $"cannot use a deferrable unique constraint for referenced table \"{parent.Name}\"")
                 : KeyLink.NoIndex(parent);
         }

@@ -137,6 +137,7 @@ internal static class IndexDdl
         {
             context.Gate.Require(AccessCommand.CreateIndex, table);
             KeyFields.Refill(context, table, index);
+            ExclusionDdl.CheckRows(context, table.SpaceId, index.Storage.Id);
         }
     }
 

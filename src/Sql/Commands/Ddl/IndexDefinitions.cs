@@ -45,6 +45,11 @@ internal static class IndexDefinitions
     /// <summary>Makes the index; gives its id. One that is not unique and that no tree can hold gets no row of <c>_index</c>.</summary>
     public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IndexDefinition definition, KeyClauses? clauses)
     {
+        if (definition.IsExclusion)
+        {
+            return ExclusionDdl.Add(context, table, name, definition, clauses);
+        }
+
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         string? obstacle = Obstacle(table, definition, expressions);
         if (obstacle is not null && !isUnique)
@@ -83,7 +88,9 @@ internal static class IndexDefinitions
             IndexDefinition definition = index.Definition with { UnbuiltName = null };
             uint id = Add(context, table, index.Name, index.IsUnique, definition, IndexDdl.ClausesOf(table, index));
             context.Reload();
-            IndexDdl.PutOptions(context, table, id, context.State.ExtrasOf(table.SpaceId).Indexes.GetValueOrDefault(id, IndexOptions.None) with { Comment = index.Options.Comment });
+            IndexOptions options = context.State.ExtrasOf(table.SpaceId).Indexes.GetValueOrDefault(id, IndexOptions.None);
+            IndexDdl.PutOptions(
+                context, table, id, options with { Comment = index.Options.Comment, ConstraintComment = index.Options.ConstraintComment });
         }
         catch (DbException misfit) when (misfit.Position > 0)
         {

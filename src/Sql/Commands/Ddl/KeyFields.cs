@@ -110,7 +110,7 @@ internal static class KeyFields
         FieldRewrite.Run(context, table, spread, index is null ? [from] : [from, to], (tuple, output) =>
         {
             output.WriteNil();
-            output.WriteRaw(FieldRewrite.FieldOf(tuple, table.Columns[from]));
+            output.WriteRaw(table.Columns[from].FieldIn(tuple));
         });
         columns[from] = column;
         context.PutTable(table, table.Name, columns);

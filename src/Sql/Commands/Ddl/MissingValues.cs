@@ -48,7 +48,7 @@ internal static class MissingValues
     public static void Store(DdlContext context, TableDef table, ColumnDef column)
     {
         context.ReadRows(table);
-        FieldRewrite.Run(context, table, null, [column.Ordinal], (tuple, output) => output.WriteRaw(FieldRewrite.FieldOf(tuple, column)));
+        FieldRewrite.Run(context, table, null, [column.Ordinal], (tuple, output) => output.WriteRaw(column.FieldIn(tuple)));
         context.PutTable(table, table.Name, [.. table.Columns.Select(other => other == column ? column with { Missing = null } : other)]);
     }
 

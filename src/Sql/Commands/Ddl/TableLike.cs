@@ -108,8 +108,34 @@ internal static class TableLike
 
         foreach (TableIndex index in Indexes(table, like).Where(index => index.IsPrimary || index.IsConstraint))
         {
+            if (index.IsExclusion)
+            {
+                yield return Exclusion(catalog, table, index);
+                continue;
+            }
+
             (IndexItem[] items, KeyClauses clauses) = (IndexDdl.ItemsOf(table, index), IndexDdl.ClausesOf(table, index));
             yield return index.IsPrimary ? new TablePrimaryKey(items, clauses) : new TableUnique(items, clauses);
+        }
+    }
+
+    private static TableExclusion Exclusion(CatalogSnapshot catalog, TableDef table, TableIndex index)
+    {
+        string? predicate = catalog.Shown(index.Definition.Predicate);
+        return new TableExclusion(index.Definition.Method, [.. index.Keys.Select(Item)], [.. index.Keys.Select(key => key.Operator!)])
+        {
+            Clauses = IndexDdl.ClausesOf(table, index),
+            Where = predicate is null ? null : SqlParser.ParseExpression(predicate),
+            WhereText = predicate,
+        };
+
+        IndexItem Item(IndexKey key)
+        {
+            NullsOrder nulls = key.NullsFirst == key.Descending ? NullsOrder.Default : key.NullsFirst ? NullsOrder.First : NullsOrder.Last;
+            IndexItem item = catalog.Shown(key.Text) is { } text
+                ? new IndexItem(null, SqlParser.ParseExpression(text), key.Descending, nulls) { Text = text }
+                : new IndexItem(table.Columns[key.Ordinal].Name, null, key.Descending, nulls);
+            return item with { Collation = key.Collation, OperatorClass = key.OperatorClass };
         }
     }
 

@@ -8,8 +8,8 @@ using Picodata.Storage;
 namespace Picodata.Sql.Execution;
 
 /// <summary>
-/// Rows that a transaction wrote and that are looked at again: for DEFERRABLE unique constraints, and for ON COMMIT DELETE ROWS.
-/// Such tables are not spread.
+/// Rows that a transaction wrote and that are looked at again: for DEFERRABLE unique and exclusion constraints, and for
+/// ON COMMIT DELETE ROWS. Such tables are not spread.
 ///
 /// 1. Who checks a key locks it until the transaction ends, and then reads the newest rows. Of two writers of one key, the second sees the first.
 /// 2. Rows are kept until the transaction ends, and all are checked at commit: a rollback to a savepoint may bring a duplicate back.
@@ -52,7 +52,7 @@ internal sealed class PendingChecks
         }
     }
 
-    /// <summary>Checks within an open statement; 23505. Not null: to be called again behind that.</summary>
+    /// <summary>Checks within an open statement; 23505, 23P01. Not null: to be called again behind that.</summary>
     public Task? Check(CatalogSnapshot catalog, EvaluationContext evaluation, bool isCommit)
     {
         var context = new Execution.ExecutionContext(owner!, evaluation, new StatementMemory(0));
@@ -65,7 +65,10 @@ internal sealed class PendingChecks
 
             foreach (TableIndex index in table.Indexes.Where(index => index.IsDeferrable && (isCommit || !IsDeferred(index))))
             {
-                if (new KeyCheck(table, index, context).Run(written) is { } wait)
+                Task? wait = index.IsExclusion
+                    ? new ExclusionCheck(new ExclusionShape(table, index), context).Run(written)
+                    : new KeyCheck(table, index, context).Run(written);
+                if (wait is not null)
                 {
                     return wait;
                 }
@@ -118,12 +121,11 @@ internal sealed class PendingChecks
     /// <summary>The key that a tuple has in an index.</summary>
     public static byte[] KeyOf(ReadOnlySpan<byte> tuple, TableDef table, TableIndex index)
     {
-        var reader = new TupleReader(tuple);
         var key = new TupleWriter();
         key.Begin(index.Parts.Count);
         foreach (IndexPart part in index.Parts)
         {
-            key.WriteRaw(table.Columns[part.Ordinal].FieldIn(ref reader));
+            key.WriteRaw(table.Columns[part.Ordinal].FieldIn(tuple));
         }
 
         return key.Written.ToArray();

@@ -147,7 +147,7 @@ internal sealed class ChangeRun : WriteRun
         shape.Target.Generate(whole, shape.Assignments, values, Context);
         shape.Target.CheckChanged(whole, latest, shape.Assignments, Context);
         shape.Target.WriteChanged(latest, shape.Assignments, values, tuple, Context);
-        WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);
+        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
             throw DuplicateOf(result.Index);
@@ -282,7 +282,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         shape.Target.CheckChanged(row, latest, assignments, Context);
         TupleWriter tuple = Context.TupleWriter;
         shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
-        WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);
+        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
             RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, row.Length)).Decode(tuple.Written, row);

@@ -143,7 +143,7 @@ internal sealed class InsertRun : WriteRun
             return full;
         }
 
-        WriteResult result = Context.Insert(shape.Target.SpaceId, tuple.Written);
+        WriteResult result = shape.Target.Insert(tuple.Written, shape.Action, shape.Arbiter, Context);
         if (result.Outcome == WriteOutcome.Duplicate && shape.Action != ConflictAction.Fail)
         {
             return Resolve(result.Index);
@@ -178,13 +178,13 @@ internal sealed class InsertRun : WriteRun
         if (shape.Arbiter is { } arbiter && arbiter.Storage.Id != index.Storage.Id)
         {
             // the index that the statement names decides, whichever was looked at first
-            index = IsTaken(arbiter) ? arbiter : throw shape.Target.UniqueViolation(taken, row, Context);
+            index = !arbiter.IsExclusion && IsTaken(arbiter) ? arbiter : throw shape.Target.UniqueViolation(taken, row, Context);
         }
 
         if (shape.Action == ConflictAction.Nothing)
         {
             // 40001 when the row in the way is one that the transaction cannot see
-            return Context.Transaction.KeepsView ? LockTaken(index, out _, out _) : null;
+            return Context.Transaction.KeepsView && !index.IsExclusion ? LockTaken(index, out _, out _) : null;
         }
 
         Task? wait = LockTaken(index, out byte[] takenKey, out ReadOnlySpan<byte> old);
@@ -254,7 +254,9 @@ internal sealed class InsertRun : WriteRun
             return locked;
         }
 
-        WriteResult result = index.IsPrimary ? Context.Update(shape.Target.SpaceId, takenKey, tuple.Written) : Context.Insert(shape.Target.SpaceId, tuple.Written);
+        WriteResult result = index.IsPrimary
+            ? shape.Target.Update(takenKey, tuple.Written, Context)
+            : shape.Target.Insert(tuple.Written, ConflictAction.Fail, null, Context);
         Task? wait = Unless(result, shape.Target, row);
         if (wait is null)
         {
@@ -303,7 +305,7 @@ internal sealed class InsertRun : WriteRun
         shape.Target.Generate(changed, shape.Assignments, values, Context);
         shape.Target.Check(changed, Context, CheckKind.ChangedRow);
         shape.Target.WriteChanged(old, shape.Assignments, values, tuple, Context);
-        WriteResult result = Context.Update(shape.Target.SpaceId, takenKey, tuple.Written);
+        WriteResult result = shape.Target.Update(takenKey, tuple.Written, Context);
         return Unless(result, shape.Target, changed) ?? Updated(takenKey, changed);
     }
 

@@ -1,7 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
 
@@ -114,12 +113,10 @@ internal sealed class KeyWatch
         /// <summary>By their bytes: 1.0 that becomes 1.00 is passed on to the children, as in PostgreSQL.</summary>
         public bool Differ(ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple)
         {
-            var before = new TupleReader(old);
-            var after = new TupleReader(tuple);
             foreach (int ordinal in Ordinals)
             {
                 ColumnDef column = Table.Columns[ordinal];
-                if (!column.FieldIn(ref before).SequenceEqual(column.FieldIn(ref after)))
+                if (!column.FieldIn(old).SequenceEqual(column.FieldIn(tuple)))
                 {
                     return true;
                 }

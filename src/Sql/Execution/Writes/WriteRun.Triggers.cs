@@ -45,7 +45,7 @@ internal abstract partial class WriteRun
         ];
         TupleWriter tuple = Context.TupleWriter;
         target.WriteChanged(latest, written, Array.ConvertAll(written, one => row[one.Ordinal]), tuple, Context);
-        if (Unless(Context.Update(target.SpaceId, key, tuple.Written), target, row) is { } wait)
+        if (Unless(target.Update(key, tuple.Written, Context), target, row) is { } wait)
         {
             return wait;
         }

@@ -43,6 +43,7 @@ internal sealed class WriteTarget
         Route = route;
         keys = KeyWatch.Of(table, route);
         Triggers = TableTriggers.Of(table, route);
+        Exclusions = ExclusionGuard.Of(table);
         this.checks = [.. checks.Where(check => check.Kind == CheckKind.Constraint)];
         views = [.. checks.Where(check => check.Kind == CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
@@ -66,6 +67,9 @@ internal sealed class WriteTarget
 
     /// <summary>Null for a table without triggers.</summary>
     public TableTriggers? Triggers { get; }
+
+    /// <summary>Null for a table without exclusion constraints.</summary>
+    public ExclusionGuard? Exclusions { get; }
 
     /// <summary>Null for a table that is in no tree of partitions.</summary>
     public PartitionRoute? Route { get; }

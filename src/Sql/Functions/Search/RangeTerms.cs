@@ -10,10 +10,13 @@ namespace Picodata.Sql.Functions;
 /// Bounds are mapped to 64-bit <i>points</i> in their order, and count as included. A range's term is its <i>level</i>, the number of bits
 /// in its length, followed by its first point. A range of level n that reaches a point begins less than 2^n before it. So the ranges that
 /// overlap an interval are one span of terms at each level.
+/// Rows store terms as part of a <see cref="RangeKey"/>, so points and levels must not change.
 /// </summary>
 internal sealed class RangeTerms : SearchClass
 {
-    private const int TermLength = 9, EmptyLevel = 65;
+    public const int TermLength = 9, HighestLevel = 64;
+
+    private const int EmptyLevel = HighestLevel + 1;
 
     /// <summary>A multirange of more parts is searched as the one range that covers them.</summary>
     private const int MostParts = 16;
@@ -24,7 +27,7 @@ internal sealed class RangeTerms : SearchClass
         foreach (RangePart part in parts)
         {
             (ulong first, ulong last) = (PointOf(part.Lower), PointOf(part.Upper));
-            terms.Add(Term(64 - BitOperations.LeadingZeroCount(last - first), first));
+            terms.Add(Term(LevelOf(first, last), first));
         }
 
         if (parts.Length == 0)
@@ -66,13 +69,16 @@ internal sealed class RangeTerms : SearchClass
         ? Overlapping(PointOf(parts[0].Lower), PointOf(parts[^1].Upper))
         : TermQuery.Any(parts.Select(part => Overlapping(PointOf(part.Lower), PointOf(part.Upper))));
 
-    private static TermQuery? Overlapping(ulong first, ulong last) => TermQuery.Any(Enumerable.Range(0, EmptyLevel).Select(level =>
-    {
-        ulong longest = level == 0 ? 0 : ulong.MaxValue >> (64 - level);
-        return TermQuery.Between(Term(level, first - Math.Min(first, longest)), Term(level, last));
-    }));
+    private static TermQuery? Overlapping(ulong first, ulong last) => TermQuery.Any(Enumerable.Range(0, EmptyLevel).Select(
+        level => TermQuery.Between(Term(level, EarliestStart(level, first)), Term(level, last))));
 
-    private static byte[] Term(int level, ulong point)
+    public static int LevelOf(ulong first, ulong last) => HighestLevel - BitOperations.LeadingZeroCount(last - first);
+
+    /// <summary>The lowest first point from which a range of a level can reach a point.</summary>
+    public static ulong EarliestStart(int level, ulong point) =>
+        point - Math.Min(point, level == 0 ? 0 : ulong.MaxValue >> (HighestLevel - level));
+
+    public static byte[] Term(int level, ulong point)
     {
         byte[] term = new byte[TermLength];
         term[0] = (byte)level;
@@ -80,7 +86,7 @@ internal sealed class RangeTerms : SearchClass
         return term;
     }
 
-    private static ulong PointOf(RangeBound bound) => !bound.IsInfinite ? PointOf(bound.Value) : bound.IsAfter ? ulong.MaxValue : 0;
+    public static ulong PointOf(RangeBound bound) => !bound.IsInfinite ? PointOf(bound.Value) : bound.IsAfter ? ulong.MaxValue : 0;
 
     private static ulong PointOf(in Datum value)
     {

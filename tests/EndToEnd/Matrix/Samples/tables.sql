@@ -25,6 +25,10 @@ CREATE TABLE keyless (a int, b text);
 INSERT INTO keyless VALUES (1, 'twice'), (1, 'twice'), (NULL, NULL);
 CREATE TABLE seat (id int PRIMARY KEY, place int UNIQUE DEFERRABLE INITIALLY DEFERRED, tag text UNIQUE NULLS NOT DISTINCT, next int REFERENCES seat);
 INSERT INTO seat VALUES (1, 1, NULL, 2), (2, 2, 'b', 1);
+CREATE TABLE booking (
+    id int PRIMARY KEY, room int, during int4range, gone bool, EXCLUDE USING gist (room WITH =, during WITH &&) WHERE (gone IS NULL)
+);
+INSERT INTO booking VALUES (1, 1, '[1,5)', NULL), (2, 1, '[2,9)', true);
 CREATE TABLE "Odd name" (id int PRIMARY KEY, "Select" int);
 ALTER TABLE "Odd name" RENAME TO renamed;
 CREATE UNLOGGED TABLE scratch (id int PRIMARY KEY);
@@ -51,6 +55,8 @@ ALTER TABLE part ALTER COLUMN grade SET DEFAULT 'b';
 CREATE INDEX CONCURRENTLY part_grade ON part (grade);
 CREATE INDEX CONCURRENTLY part_second ON part ((item + weight)) WHERE n = 2;
 UPDATE part SET weight = 3 WHERE item = 50;
+ALTER TABLE booking ADD CONSTRAINT booking_gap EXCLUDE USING gist (int4range(id, id + 1) WITH &&, room WITH <>) DEFERRABLE;
+INSERT INTO booking VALUES (3, 1, '[10,15)', NULL);
 TRUNCATE emptied;
 INSERT INTO emptied SELECT generate_series(101, 110);
 DROP TABLE dropped;
@@ -79,6 +85,9 @@ INSERT INTO keyless VALUES (1, 'twice')
 SELECT count(*) FROM keyless WHERE a = 1 => 3
 UPDATE seat SET place = 3 - place
 INSERT INTO seat VALUES (3, 3, NULL, 1) => 23505
+INSERT INTO booking VALUES (4, 1, '[4,6)', NULL) => 23P01
+INSERT INTO booking VALUES (4, 1, '[14,16)', NULL) => 23P01
+INSERT INTO booking VALUES (4, 1, '[5,10)', NULL)
 INSERT INTO scratch VALUES (1) RETURNING id => 1
 SELECT min(id) FROM emptied => 101
 UPDATE later SET words = '{"b": 2}' WHERE id = 7

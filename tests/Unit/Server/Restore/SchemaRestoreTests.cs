@@ -35,6 +35,9 @@ public sealed class SchemaRestoreTests
         CREATE TABLE app.events_rest PARTITION OF app.events DEFAULT;
         INSERT INTO app.events VALUES (1, 'new', 1), (2, 'done', 1);
         CREATE TABLE app.by_state (state app.state PRIMARY KEY, n int UNIQUE DEFERRABLE); INSERT INTO app.by_state VALUES ('open', 1);
+        CREATE TABLE app.shifts (state app.state, who text, a int, b int,
+            EXCLUDE USING gist (int4range(a, b) WITH &&, app.norm(who) WITH =) WHERE (state <> 'done'));
+        INSERT INTO app.shifts VALUES ('open', 'A', 1, 5);
         CREATE FUNCTION app.note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO app.log (what) VALUES (TG_OP); RETURN NEW; END';
         CREATE TRIGGER note BEFORE INSERT ON app.orders FOR EACH ROW WHEN (app.norm(NEW.name) <> 'x') EXECUTE FUNCTION app.note();
         CREATE VIEW app.open WITH (security_barrier) AS SELECT o.id, o.state FROM app.orders o WHERE state = 'open';

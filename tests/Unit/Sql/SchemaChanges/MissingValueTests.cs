@@ -40,6 +40,10 @@ public sealed class MissingValueTests
             "insert into @_child values (7)", "update @ set z = 1", "update @ set c = 8", "delete from @",
         ],
         ["delete from @ where k > 1", "alter table @ add unique (c) deferrable", "update @ set v = 0", "insert into @ (k) values (30)"],
+        [
+            "alter table @ add exclude (c with =)", "delete from @ where k > 1", "alter table @ add exclude (c with =)",
+            "update @ set z = 1", "insert into @ (k) values (30)",
+        ],
         ["create table @_copy (like @ including all)", "insert into @_copy select * from @", "select * from @_copy order by k"],
         ["begin", "alter table @ add y text default 'y'", "update @ set z = 1 where k = 1", "select * from @ order by k", "rollback"],
     ];

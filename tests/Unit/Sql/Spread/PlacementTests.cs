@@ -166,6 +166,7 @@ public sealed class PlacementTests : IAsyncLifetime
     [InlineData("alter database picodata set replicaset to 'owner1'", "alter database picodata set replicaset default")]
     [InlineData("alter schema shop set replicaset = owner1", "alter table shop.users set schema public")]
     [InlineData("alter schema shop set replicaset owner1", "alter table shop.users add unique (id, email) deferrable")]
+    [InlineData("alter schema shop set replicaset owner1", "alter table shop.users add exclude (email with =)")]
     public async Task A_table_that_needs_its_placement_comes_home_without_it(string place, string leave)
     {
         await admin.RunAsync($"{place}; set search_path = shop, public");

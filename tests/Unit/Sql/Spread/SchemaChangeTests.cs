@@ -94,6 +94,7 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t alter a type text")]
     [InlineData("create unique index on t (a)")]
     [InlineData("alter table t add unique (k, a) deferrable")]
+    [InlineData("alter table t add exclude using gist (k with =, int8range(id, id + 1) with &&)")]
     [InlineData("alter table t add check (is_small(a))")]
     [InlineData("alter table t add z bool default is_small(1)")]
     [InlineData("create index on t (is_small(a))")]

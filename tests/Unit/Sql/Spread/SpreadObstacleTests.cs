@@ -22,6 +22,9 @@ public sealed class SpreadObstacleTests
         "create table t (k int primary key, n int, unique (k, n) deferrable)", "deferrable_key", "key \"t_k_n_key\" is deferrable",
         "alter table t drop constraint t_k_n_key, add unique (k, n)")]
     [InlineData(
+        "create table t (k int primary key, r int4range, exclude using gist (r with &&))", "exclusion",
+        "it has exclusion constraint \"t_r_excl\"", "alter table t drop constraint t_r_excl")]
+    [InlineData(
         "create table t (k numeric primary key)", "key_type", "the type of column \"k\" cannot be in a distribution key",
         "create table u (k bigint primary key); insert into u select k from t; drop table t")]
     [InlineData(

@@ -85,6 +85,8 @@ internal static class PartitionFit
         {
             throw new DbException(SqlStates.FeatureNotSupported, "ON COMMIT DELETE ROWS is not supported for partitions");
         }
+
+        ExclusionDdl.RequireNoPartitions(table, isPartitioned: false, isPartition: table.Indexes.Any(index => index.IsExclusion));
     }
 
     /// <summary>True when two kept texts are the same expression over a table.</summary>

@@ -110,6 +110,7 @@ internal static class DomainDdl
         string kind = constraint switch
         {
             UniqueConstraint or TableUnique => "unique",
+            TableExclusion => "exclusion",
             PrimaryKeyConstraint or TablePrimaryKey or TableUsingIndex => "primary key",
             IdentityConstraint or GeneratedConstraint => "generation",
             _ => "foreign key",
