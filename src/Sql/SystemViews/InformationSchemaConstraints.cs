@@ -27,7 +27,8 @@ internal static class InformationSchemaConstraints
     {
         foreach (TableDef table in scan.Tables().Where(each => scan.Visible.Shows(each)))
         {
-            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => ClientView.IsConstraint(table, index) && !index.IsExclusion))
+            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => IndexShapes.IsUnique(index)
+                && ClientView.IsConstraint(table, index)))
             {
                 yield return new Entry(table, IndexRows.ConstraintName(table, index), index.IsPrimary ? "PRIMARY KEY" : "UNIQUE",
                     [.. index.Parts.Select(part => part.Ordinal)], null, index);

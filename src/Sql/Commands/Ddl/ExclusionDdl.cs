@@ -35,7 +35,8 @@ internal static class ExclusionDdl
     {
         RequireNoPartitions(table, table.PartitionKey is not null, table.PartitionLink is not null);
         IndexDefinition definition = ExclusionRules.DefinitionOf(context, table, written);
-        string name = written.Name ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, written.Clauses)}_excl", []);
+        string name = written.Name
+            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, written.Clauses)}_excl", []);
         Add(context, table, name, definition, written.Clauses, mayChangeTier);
     }
 
@@ -62,8 +63,8 @@ internal static class ExclusionDdl
         context.PutIndex(table.SpaceId, id, name, isUnique: false, parts, table.Columns, isPartial: definition.Predicate is not null);
         IndexOptions options = IndexDdl.OptionsOf(context, table.Columns, clauses, canDefer: true) with { Definition = definition };
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
-        context.PutExtras(
-            table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints, id], Indexes = extras.Indexes.SetItem(id, options) });
+        extras = extras with { UniqueConstraints = [.. extras.UniqueConstraints, id], Indexes = extras.Indexes.SetItem(id, options) };
+        context.PutExtras(table.SpaceId, extras);
         CheckRows(context, table.SpaceId, id);
         return id;
     }
@@ -105,7 +106,8 @@ internal static class ExclusionDdl
     }
 
     /// <summary>Returns the parts of the tree, and fills the key fields among them.</summary>
-    private static IReadOnlyList<IndexPart> AddParts(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions declared)
+    private static IReadOnlyList<IndexPart> AddParts(
+        DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions declared)
     {
         // A key with a text gets a key field, and every range needs one.
         IndexKey[] keys =
@@ -121,7 +123,7 @@ internal static class ExclusionDdl
                select new IndexItem(table.Columns[key.Ordinal].Name, null, false, NullsOrder.Default),
         ];
         IReadOnlyList<IndexPart> plain = CreateTable.Parts(columns, table.Columns);
-        return !definition.IsComputed ? plain
-            : KeyFields.Add(context, table, definition with { Keys = keys }, ExclusionKeys.InTree(definition, declared), CodeOwner.Of(table));
+        IndexExpressions inTree = ExclusionKeys.InTree(definition, declared);
+        return definition.IsComputed ? KeyFields.Add(context, table, definition with { Keys = keys }, inTree, CodeOwner.Of(table)) : plain;
     }
 }

@@ -30,7 +30,8 @@ internal static class ExclusionRules
         return lacking is null
             ? definition with { Keys = [.. definition.Keys.Zip(written.Operators, (key, symbol) => key with { Operator = symbol })] }
             : throw new DbException(
-                SqlStates.FeatureNotSupported, $"access method \"{written.Method}\" does not support {lacking}", position: written.Position);
+                SqlStates.FeatureNotSupported, $"access method \"{written.Method}\" does not support {lacking}",
+                position: written.Position);
     }
 
     /// <summary>42883 and 42809 as in PostgreSQL, and 0A000 for an operator that no tree can check.</summary>
@@ -61,7 +62,8 @@ internal static class ExclusionRules
         if (symbol != ExclusionOperators.Equal && (method is "hash" or IndexDefinition.Btree || (method == "spgist" && isOfValues)))
         {
             throw new DbException(
-                SqlStates.WrongObjectType, $"operator {signature} is not supported by access method \"{method}\"", hint: "specify USING gist");
+                SqlStates.WrongObjectType, $"operator {signature} is not supported by access method \"{method}\"",
+                hint: "specify USING gist");
         }
 
         bool canCheck = isOfValues

@@ -33,7 +33,8 @@ public sealed class ExclusionTests
             end loop; end $$
             """);
         Assert.Equal("(t)", await server.RunAsync("select count(*) between 10 and 390 from scanned"));
-        Assert.Equal(await server.RunAsync("select id from scanned order by 1"), await server.RunAsync("select id from checked order by 1"));
+        string expected = await server.RunAsync("select id from scanned order by 1");
+        Assert.Equal(expected, await server.RunAsync("select id from checked order by 1"));
     }
 
     /// <summary>A scan for each row would compare more than a billion pairs.</summary>
