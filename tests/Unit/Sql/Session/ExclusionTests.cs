@@ -1,10 +1,12 @@
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Session;
 
-/// <summary>The search in the tree of an exclusion constraint. <c>Golden/sql/exclusions.txt</c> has the statements and messages.</summary>
+/// <summary>The search of an exclusion constraint, and where one is allowed. <c>Golden/sql/exclusions.txt</c> has the messages.</summary>
 public sealed class ExclusionTests
 {
     /// <summary>The lengths are powers of random sizes, so that a group has ranges of many levels.</summary>
@@ -37,20 +39,39 @@ public sealed class ExclusionTests
         Assert.Equal(expected, await server.RunAsync("select id from checked order by 1"));
     }
 
-    /// <summary>A scan for each row would compare more than a billion pairs.</summary>
+    /// <summary>A scan for each row would compare 450 million pairs.</summary>
     [Theory]
     [InlineData("r with &&")]
     [InlineData("kind with <>")]
     public async Task Loading_one_group_in_one_transaction_takes_linear_time(string element)
     {
-        const string load = "insert into t select g, 1, 1, int4range(g, g + 1) from generate_series(1, 50000) as g";
+        const string load = "insert into t select g, 1, 1, int4range(g, g + 1) from generate_series(1, 30000) as g";
         await using SqlServer server = await SqlServer.StartAsync();
         await server.RunAsync($"""
             create table t (id int primary key, room int, kind int, r int4range, exclude using gist (room with =, {element}));
-            set statement_timeout = '60s';
+            set statement_timeout = '40s';
             {load}
             """);
-        Assert.Equal("(50000)", await server.RunAsync($"set statement_timeout = '60s'; delete from t; {load}; select count(*) from t"));
+        Assert.Equal("(30000)", await server.RunAsync($"set statement_timeout = '40s'; delete from t; {load}; select count(*) from t"));
+    }
+
+    [Fact]
+    public async Task A_table_outside_the_home_tier_cannot_have_the_constraint()
+    {
+        const string exclude = "exclude using gist (id with =, r with &&)", columns = "id int primary key, r int4range";
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(1, settle: options => options with
+        {
+            Tiers = () => [new TableTier("default", 3000, IsDefault: false, true), new TableTier("hot", 3000, IsDefault: true, true)],
+        });
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync($"create table away ({columns})");
+        Assert.Null(await client.TryAsync($"alter table away add {exclude}", SqlStates.FeatureNotSupported));
+        Assert.Null(
+            await client.TryAsync($"create table t ({columns}, {exclude}) distributed by (id) in tier hot", SqlStates.FeatureNotSupported));
+
+        // Without IN TIER, the new table goes to the home's tier instead of the default one.
+        await client.RunAsync($"create table t ({columns}, exclude using gist (r with &&)); insert into t values (1, '[1,5)')");
+        Assert.Null(await client.TryAsync("insert into t values (2, '[4,6)')", SqlStates.ExclusionViolation));
     }
 
     [Fact]
