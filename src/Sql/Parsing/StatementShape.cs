@@ -42,7 +42,7 @@ public readonly record struct StatementShape(string Operation, string? Text)
         }
     }
 
-    /// <summary>The statement at an offset of a text in standard form, with parameters for its literals.</summary>
+    /// <summary>The statement at an offset of a text in standard form, with parameters for its literals except column positions.</summary>
     /// <param name="parameters">How many it has already.</param>
     internal static string WithParameters(string sql, int start, int parameters)
     {
@@ -60,16 +60,18 @@ public readonly record struct StatementShape(string Operation, string? Text)
     private static string WithoutLiterals(string sql, ref Lexer lexer, Token first, int longest, int? parameters)
     {
         var text = new StringBuilder();
+        var positions = default(ColumnPositions);
         int end = first.Start;
         for (Token token = first; token.Kind is not (TokenKind.End or TokenKind.Semicolon); token = lexer.Next())
         {
-            if (text.Length + token.Length > longest && (text.Length >= longest || !IsLiteral(token)))
+            bool isPosition = parameters is not null && positions.Take(token, lexer), isLiteral = !isPosition && IsLiteral(token);
+            if (text.Length + token.Length > longest && (text.Length >= longest || !isLiteral))
             {
                 return text.Append(" ...").ToString();
             }
 
             text.Append(token.Start > end ? " " : "")
-                .Append(!IsLiteral(token) ? sql.AsSpan(token.Start, token.Length) : parameters is null ? "?" : $"${++parameters}");
+                .Append(!isLiteral ? sql.AsSpan(token.Start, token.Length) : parameters is null ? "?" : $"${++parameters}");
             end = token.End;
         }
 

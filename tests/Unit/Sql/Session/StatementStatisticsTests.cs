@@ -39,6 +39,29 @@ public sealed class StatementStatisticsTests
     }
 
     [Fact]
+    public async Task Column_positions_are_part_of_the_statement_and_other_integers_are_not()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync($"{Table}; SELECT pg_stat_statements_reset()");
+        await client.RunAsync("SELECT id, v FROM t ORDER BY 1");
+        await client.RunAsync("SELECT id, v FROM t ORDER BY 2");
+        await client.RunAsync("SELECT id, v FROM t GROUP BY 1, 2 ORDER BY 7 + id, ARRAY[id, 7, 7], greatest(id, 7), 2 DESC LIMIT 3");
+        await client.RunAsync("SELECT (SELECT id FROM t ORDER BY 1 LIMIT 1), (v, 7, 7) IS NULL FROM t");
+        await client.RunAsync("SELECT id, 7 FROM t GROUP BY 1 UNION SELECT 7, 7");
+
+        Assert.Equal(
+            """
+            SELECT (SELECT id FROM t ORDER BY 1 LIMIT $1), (v, $2, $3) IS NULL FROM t|1|10
+            SELECT id, $1 FROM t GROUP BY 1 UNION SELECT $2, $3|1|10
+            SELECT id, v FROM t GROUP BY 1, 2 ORDER BY $1 + id, ARRAY[id, $2, $3], greatest(id, $4), 2 DESC LIMIT $5|1|3
+            SELECT id, v FROM t ORDER BY 1|1|10
+            SELECT id, v FROM t ORDER BY 2|1|10
+            """,
+            await client.LinesAsync(Counts));
+    }
+
+    [Fact]
     public async Task A_portal_that_is_read_in_parts_counts_once_with_all_its_rows()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
