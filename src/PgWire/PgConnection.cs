@@ -316,7 +316,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     {
         string? trusted = service.Options.TrustedUser;
         var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString());
-        options = options with { NeedsPrimary = startup.Place == SessionPlace.Anywhere };
+        options = options with { NeedsPrimary = startup.Place == SessionPlace.Anywhere, IsCounted = service.Options.IsCounted };
         Interlocked.Exchange(ref _usesEngine, true);
         ISqlSession session = service.Engine.OpenSession(options);
         if (Traces.IsOn)

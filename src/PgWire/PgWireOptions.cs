@@ -41,6 +41,9 @@ public sealed record PgWireOptions
     /// </summary>
     public bool IsProved { get; init; }
 
+    /// <inheritdoc cref="Sql.SessionOptions.IsCounted"/>
+    public bool IsCounted { get; init; } = true;
+
     /// <summary>Decides who may connect at all; null: everybody.</summary>
     public LoginGate? Gate { get; init; }
 

@@ -1,12 +1,13 @@
 // An administrator's night: i1 in zone A and i2 in zone B have the rows, i3 in zone C is the arbiter and serves the page.
 import assert from 'node:assert/strict';
 import { browser, faults, logIn, look, open, order } from './browser.js';
+import { checkFigures } from './figures.js';
 
 const { PAGE_ADDRESS, PAGE_PASSWORD } = process.env;
 const page = await open(PAGE_ADDRESS);
 const sees = (selector, text, where = page) => where.locator(selector, { hasText: text }).first().waitFor();
 const press = name => page.getByRole('button', { name, exact: true }).first().click();
-const go = name => page.getByRole('link', { name }).click();
+const go = name => page.getByRole('link', { name, exact: true }).click();
 
 async function comeIn() {
   await logIn(page, 'admin', 'not the password');
@@ -94,6 +95,58 @@ async function cancelStatement() {
   assert.equal(await order('end', ''), '57014');
 }
 
+async function findSlowStatement() {
+  await checkFigures(page);
+  await go('Statements');
+  await sees('.stack', 'Successful statements in the last');
+  await order('sql', `SELECT ${Array.from({ length: 200 }, (_, n) => `id AS "<b>${n}"`).join(', ')} FROM orders`);
+  await order('sql', 'SELECT pg_sleep(0.6), count(*) FROM orders');
+  for (let id = 1; id <= 20; id++) {
+    await order('sql', `SELECT note FROM orders WHERE id = ${id}`);
+  }
+
+  await sees('.costs tr:has-text("SELECT note FROM orders WHERE id = $1") [data-column=Calls]', /^20[^,]/);
+  await sees('.costs tr:has-text("count(*) FROM orders") [data-column="Mean time"]', /\d{3}\sms|\d\ss/);
+  await sees('.costs .statement', '"<b>1"');
+  await sees('.graph:has-text("Latency") .second', /max (\d{3}\sms|[\d.]+\ss)/);
+  await sees('.graph:has-text("per second") .first', /max [1-9]/);
+  assert.match(await page.locator('path.curve.first').first().getAttribute('d'), /^M[\d. ]+H[\d.]+V/);
+  await page.locator('.plot').first().hover();
+  await look(page, 'statements');
+
+  await page.getByLabel('Order by').selectOption('Calls');
+  await sees('.costs tbody tr:first-child', 'SELECT note FROM orders');
+  await page.getByLabel('Period').selectOption('All time');
+  await page.getByLabel('Find a statement').fill('PG_STAT_');
+  await sees('.panel', 'Nothing matches the search');
+}
+
+async function findLargeTable() {
+  await order('sql', "CREATE TABLE customers (id int PRIMARY KEY, name text UNIQUE); INSERT INTO customers VALUES (1, 'Ann')");
+  await order('sql', 'CREATE DATABASE empty');
+  await go('Tables');
+  await sees('.tables tbody tr:first-child', /orders.*KiB.*100.*default_1/s);
+  await sees('[data-table=customers]', 'public');
+  await look(page, 'tables');
+  await page.getByLabel('Find a table').fill('cust');
+  await sees('.stack', 'in 1 table.');
+  await page.getByLabel('Database').selectOption('empty');
+  await sees('.panel', 'Nothing matches the search');
+}
+
+async function endBlocker() {
+  await go('Sessions');
+  const holder = await order('hold', "BEGIN; UPDATE orders SET note = 'held' WHERE id = 1 RETURNING pg_backend_pid()");
+  await order('begin', "UPDATE orders SET note = 'waited' WHERE id = 1 RETURNING note");
+  await sees(`.blocking tr:first-child[data-pid="${holder}"]`, /idle in transaction.*blocks 1 session/s);
+  await sees('.blocking tr.waiter', new RegExp(`blocked by #${holder}.*waited`, 's'));
+  await look(page, 'blocking');
+  page.once('dialog', dialog => dialog.accept());
+  await press('Disconnect');
+  assert.equal(await order('finish', ''), 'waited');
+  await page.locator('.blocking').waitFor({ state: 'detached' });
+}
+
 async function onTelephone() {
   const small = await open(PAGE_ADDRESS, { viewport: { width: 360, height: 740 }, locale: 'ru', colorScheme: 'dark', hasTouch: true });
   await logIn(small, 'clerk', PAGE_PASSWORD);
@@ -106,6 +159,18 @@ async function onTelephone() {
   await sees('tr[data-backup]', 'полный', small);
   assert.equal(await small.getByRole('button', { name: 'Сделать бэкап' }).count(), 0);
   await look(small, 'narrow-backups');
+  await small.tap('a[href="#statements"]');
+  await small.getByLabel('Период').selectOption('all');
+  await sees('.costs', 'Нет прав на их просмотр', small);
+  assert.equal(await small.locator('.costs', { hasText: 'orders' }).count(), 0);
+  await sees('.notice', 'Нет данных от i1', small);
+  await look(small, 'narrow-statements');
+  await small.tap('a[href="#tables"]');
+  await sees('.panel', 'нет таблиц, на которые у вас есть права', small);
+  await order('sql', 'GRANT SELECT ON orders TO clerk');
+  await sees('[data-table=orders]', 'КиБ', small);
+  await look(small, 'narrow-tables');
+  await order('sql', 'REVOKE SELECT ON orders FROM clerk');
   await order('sql', 'DROP USER clerk');
   await sees('.notice', 'Сессия завершена', small);
   await small.close();
@@ -128,7 +193,7 @@ async function loseAll() {
 }
 
 try {
-  for (const step of [comeIn, loseZone, backUp, cancelStatement, onTelephone, loseAll]) {
+  for (const step of [comeIn, loseZone, backUp, cancelStatement, findSlowStatement, findLargeTable, endBlocker, onTelephone, loseAll]) {
     await step();
     assert.deepEqual(faults, []);
   }

@@ -9,6 +9,8 @@ internal sealed class ClusterPage
     private readonly InstanceContext here;
     private readonly Membership member;
     private readonly OwnLook own;
+    private readonly VisitorSql visitorSql;
+    private readonly SpaceSizes sizes;
     private readonly HomeDesk desk;
 
     public ClusterPage(InstanceContext here, Membership member, InstanceRows rows, InstanceSql sql, InstanceBackups backups, InstanceKnowledge knowledge)
@@ -18,7 +20,9 @@ internal sealed class ClusterPage
         var users = new PageUsers(here, member, rows, sql.Engine, sql.Logins);
         var shelf = new ShelfLook(here, member, backups);
         own = new OwnLook(here, member, rows, knowledge.Status);
-        desk = new HomeDesk(here, member, sql, users, shelf, new BackupJobs(here, backups.Trial, shelf));
+        visitorSql = new VisitorSql(here, member, sql);
+        sizes = new SpaceSizes(here, member, rows);
+        desk = new HomeDesk(here, member, visitorSql, users, shelf, new BackupJobs(here, backups.Trial, shelf), sizes);
         Home = new HomeCalls(here, member, desk, shelf);
         Sessions = new PageSessions(here, member, users, Home);
         Pictures = new PictureSource(here, member, new MemberLooks(here, member, own));
@@ -39,7 +43,9 @@ internal sealed class ClusterPage
     /// <summary>What peers may ask.</summary>
     public void Serve()
     {
-        desk.OpenDoor();
+        visitorSql.OpenDoor();
+        here.Services.Add(
+            SpaceSizes.Procedure, (arguments, _) => PeerJson.AnswerAsync(arguments, (bool _) => Task.FromResult(sizes.Measure())));
         here.Services.Add(OwnLook.Procedure, (arguments, _) => PeerJson.AnswerAsync(arguments, (bool _) => Task.FromResult(own.Look())));
         here.Services.Add(OwnLook.SettingsProcedure, (arguments, _) => PeerJson.AnswerAsync(arguments, (bool _) => Task.FromResult(own.Settings())));
         here.Services.Add(HomeDesk.Procedure, (arguments, cancel) => PeerJson.AnswerAsync(arguments, (HomeOrder order) => desk.AnswerAsync(order, cancel)));

@@ -59,6 +59,9 @@ internal sealed record HttpCall(HttpContext Context, ClusterPage Page, string Pa
 
     public string? Address => Context.Connection.RemoteIpAddress is { } address ? new IPEndPoint(address, Context.Connection.RemotePort).ToString() : null;
 
+    /// <summary>A parameter of the query string; null when it is absent or empty.</summary>
+    public string? Parameter(string name) => Context.Request.Query[name] is [{ Length: > 0 } value, ..] ? value : null;
+
     public HomeOrder Order(HomeWork work) => new(work, Visitor!, Address);
 
     public Task WriteAsync<T>(T answer)

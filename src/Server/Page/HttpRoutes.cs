@@ -1,4 +1,5 @@
 using System.Globalization;
+using Picodata.Sql;
 using static Picodata.Server.RouteAccess;
 
 namespace Picodata.Server;
@@ -56,6 +57,24 @@ internal static class HttpRoutes
         Post(
             "/api/v1/activity/{pid}/terminate", User, "`pg_terminate_backend`. With `start`, only if it equals the session's `sessionStart`.",
             (HttpCall call, SignalWish wish) => SignalAsync(call, HomeWork.Terminate, wish)),
+        Get(
+            "/api/v1/load", User,
+            "Each instance's counters of ended statements, as in `/metrics`. Needs neither leader nor primary. `buckets` counts them by "
+                + "duration, up to each of `bounds` (seconds) and above the last. `seconds` is their total time. For a rate, divide the "
+                + "difference of two answers with the same `process` by that of `clock`. `counters` is null for a silent instance.",
+            call => call.Page.Pictures.GetLoadAsync(call.Cancel)),
+        Get(
+            "/api/v1/statements", User,
+            $"`pg_stat_statements` as the user sees it in SQL: the {StatementTotals.MostStatements} rows with the most total time. "
+                + "Statements with hidden texts are summed by user and database, without `id` and `query`. Two answers are comparable "
+                + "only if their `instances` and `warnings` are equal.",
+            async call => (await AskAsync(call, call.Order(HomeWork.ListStatements))).Statements!),
+        Get(
+            "/api/v1/tables", User,
+            $"The {TableSizes.MostTables} largest tables on which the user has a privilege, summed over the replicasets. "
+                + "`?database=` chooses the database, and `?find=` a part of `schema.name`. `count` and `bytes` cover all matches. "
+                + "`missing` names the replicasets that have not answered.",
+            ListTablesAsync),
     ];
 
     /// <summary>The page itself.</summary>
@@ -80,6 +99,12 @@ internal static class HttpRoutes
     private static async Task<SignalAnswer> SignalAsync(HttpCall call, HomeWork work, SignalWish wish) => int.TryParse(call.Part, NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
         ? (await AskAsync(call, call.Order(work) with { Pid = pid, Start = wish.Start })).Signal!
         : throw HttpRefusal.BadRequest($"\"{call.Part}\" is not a valid session pid");
+
+    private static async Task<TablesAnswer> ListTablesAsync(HttpCall call)
+    {
+        HomeOrder order = call.Order(HomeWork.ListTables) with { Database = call.Parameter("database"), Find = call.Parameter("find") };
+        return (await AskAsync(call, order)).Tables!;
+    }
 
     private static async Task LogOutAsync(HttpCall call)
     {

@@ -226,6 +226,9 @@ public sealed record SessionOptions(string User, string Database, bool IsAdminSo
 {
     /// <summary>The connection was routed to a primary, and must not get a replica's read-only session instead.</summary>
     public bool NeedsPrimary { get; init; }
+
+    /// <summary>False leaves the session's statements out of <c>pg_stat_statements</c> and the metrics of statement durations.</summary>
+    public bool IsCounted { get; init; } = true;
 }
 
 /// <summary>What a client must prove, and what to check it against.</summary>

@@ -17,8 +17,9 @@ internal sealed class SessionCore
         int processId = engine.Sessions.NextProcessId();
         (Engine, Share) = (engine, engine.Sessions.MemoryFor(user, options));
         Counts = engine.Options.Counters.For(processId);
-        var tally = new StatementTally(engine.Options.Counters.Statements, user.Id, database, holds: isRented);
-        Clock = new StatementClock(Counts, tally, engine.Time, holds: isRented);
+        SqlCounters timed = options.IsCounted ? engine.Options.Counters : new SqlCounters();
+        var tally = new StatementTally(timed.Statements, user.Id, database, holds: isRented);
+        Clock = new StatementClock(timed.For(processId), tally, engine.Time, holds: isRented);
         Statements = new KeptStatements(Share, isRented ? null : Counts);
         Deferred = new DeferredKeys(Share);
         Settings = NewSettings(isRented);

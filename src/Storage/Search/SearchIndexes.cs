@@ -98,6 +98,9 @@ public sealed class SearchIndexes
     /// <summary>The bytes of an index at this instance; 0 until it is built.</summary>
     public long SizeOf(uint spaceId, object identity) => engine.Catalog.Find(spaceId)?.Primary?.FindSearchIndex(identity)?.Size ?? 0;
 
+    /// <summary>The bytes of all search indexes of a space at this instance.</summary>
+    public long SizeOf(uint spaceId) => engine.Catalog.Find(spaceId)?.Primary?.SearchIndexes.Sum(index => index.Size) ?? 0;
+
     internal Task CloseAsync()
     {
         lock (gate)

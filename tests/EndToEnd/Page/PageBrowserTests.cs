@@ -13,9 +13,14 @@ public sealed class PageBrowserTests(ITestOutputHelper output) : IDisposable
     private static readonly string Scripts = Path.Combine(InstanceProcess.Root, "tests", "Page"), Packages = Path.Combine(InstanceProcess.Root, "artifacts", "page");
 
     private readonly ZonedCluster cluster = new();
+    private readonly List<NpgsqlConnection> holders = [];
     private Task<object?>? statement;
 
-    public void Dispose() => cluster.Dispose();
+    public void Dispose()
+    {
+        holders.ForEach(holder => holder.Dispose());
+        cluster.Dispose();
+    }
 
     [Fact]
     public async Task The_scripts_fit_the_types_in_their_comments()
@@ -97,6 +102,11 @@ public sealed class PageBrowserTests(ITestOutputHelper output) : IDisposable
             case "begin":
                 statement = RunLongAsync(what);
                 return "";
+            case "hold":
+                holders.Add(await cluster["i2"].OpenAsync());
+                return $"{await new NpgsqlCommand(what, holders[^1]).ExecuteScalarAsync()}";
+            case "finish":
+                return $"{await statement!}";
             case "end":
                 return (await Assert.ThrowsAsync<PostgresException>(() => statement!)).SqlState;
             case "run":

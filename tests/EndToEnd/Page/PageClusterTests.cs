@@ -63,6 +63,8 @@ public sealed class PageClusterTests : IDisposable
         await UntilHomeIsAsync(alone, "Stopped, i2, 1 copies, 1 voters");
         Assert.Single((await alone.AskAsync("backups"))["backups"]!.AsArray());
         Assert.Equal(503, await alone.StatusAsync("GET", "activity"));
+        JsonArray load = (await alone.AskAsync("load"))["instances"]!.AsArray();
+        Assert.Equal([false, true, false], load.Select(instance => instance!["counters"] is not null));
 
         await cluster["i3"].StartAgainAsync();
         await UntilHomeIsAsync(alone, "Serving, i2, 1 copies, 2 voters");

@@ -183,6 +183,100 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
     }
 
     [Fact]
+    public async Task The_costliest_statements_show_only_the_texts_that_SQL_shows()
+    {
+        using PageClient author = await instance.VisitAsync("author"), stranger = await instance.VisitAsync("stranger");
+        using PageClient admin = await instance.VisitAsync("admin");
+        await using NpgsqlConnection connection = await ConnectAsync("author");
+        await instance.Process.ScalarAsync("SELECT pg_stat_statements_reset()");
+        string wide = $"SELECT {string.Join(", ", Enumerable.Range(0, 1000).Select(n => $"{n} AS secret{n}"))}";
+        await new NpgsqlCommand($"SELECT pg_sleep(0.2) AS secret; SELECT pg_sleep(0.1) AS secret; {wide}", connection)
+            .ExecuteNonQueryAsync();
+        static async Task<JsonNode[]> AuthorsAsync(PageClient client) =>
+            [.. (await client.AskAsync("statements"))["statements"]!.AsArray().Where(row => (string?)row!["user"] == "author")!];
+
+        foreach (PageClient client in (PageClient[])[author, admin])
+        {
+            JsonNode[] rows = await AuthorsAsync(client);
+            JsonNode slow = Assert.Single(rows, row => (string?)row["query"] == "SELECT pg_sleep($1) AS secret");
+            Assert.Equal("postgres 2 2", $"{slow["database"]} {slow["calls"]} {slow["rows"]}");
+            Assert.InRange((double)slow["maxSeconds"]!, 0.19, (double)slow["seconds"]! - 0.09);
+            Assert.InRange(((string)Assert.Single(rows, row => row != slow)["query"]!).Length, 1000, 1100);
+            Assert.True((double)rows[0]["seconds"]! >= (double)rows[1]["seconds"]!);
+        }
+
+        JsonNode hidden = Assert.Single(await AuthorsAsync(stranger));
+        Assert.Equal((null, null, 3), ((string?)hidden["id"], (string?)hidden["query"], (int)hidden["calls"]!));
+    }
+
+    [Fact]
+    public async Task The_load_counts_the_statements_of_clients_and_no_poll()
+    {
+        using PageClient watcher = await instance.VisitAsync("watcher");
+        await using NpgsqlConnection connection = await ConnectAsync("admin");
+        JsonNode before = await FreshCountersAsync(watcher);
+        foreach (string route in (string[])["activity", "tables", "statements"])
+        {
+            await watcher.AskAsync(route);
+        }
+
+        await new NpgsqlCommand("SELECT pg_sleep(0.11)", connection).ExecuteNonQueryAsync();
+        await Assert.ThrowsAsync<PostgresException>(() => new NpgsqlCommand("SELECT 1 / 0", connection).ExecuteNonQueryAsync());
+        JsonNode after = await FreshCountersAsync(watcher);
+
+        long[] ended = [.. after["buckets"]!.AsArray().Zip(before["buckets"]!.AsArray(), (now, then) => (long)now! - (long)then!)];
+        int fast = (await watcher.AskAsync("load"))["bounds"]!.AsArray().Count(bound => (double)bound! <= 0.1);
+        Assert.Equal((2, 1), (ended.Sum(), (long)after["failed"]! - (long)before["failed"]!));
+        Assert.True(ended[fast..].Sum() >= 1 && (double)after["seconds"]! - (double)before["seconds"]! >= 0.1, after.ToJsonString());
+        Assert.DoesNotContain((await watcher.AskAsync("statements"))["statements"]!.AsArray(), row => (string?)row!["user"] == "watcher");
+    }
+
+    [Fact]
+    public async Task Tables_are_listed_by_size_to_those_with_a_privilege_on_them()
+    {
+        using PageClient admin = await instance.VisitAsync("admin"), auditor = await instance.VisitAsync("auditor");
+        await instance.Process.ScalarAsync("""
+            CREATE SCHEMA sized;
+            CREATE TABLE sized.large (id int PRIMARY KEY, note text);
+            INSERT INTO sized.large SELECT g, repeat('x', 1000) FROM generate_series(1, 500) g;
+            CREATE TABLE sized.parted (id int PRIMARY KEY) PARTITION BY RANGE (id);
+            CREATE TABLE sized.part PARTITION OF sized.parted DEFAULT;
+            INSERT INTO sized.parted VALUES (1), (2);
+            DO $$ BEGIN FOR n IN 1..100 LOOP EXECUTE format('CREATE TABLE sized.empty%s (id int PRIMARY KEY)', n); END LOOP; END $$
+            """);
+        JsonNode all = await admin.AskAsync("tables?find=SIZED."), large = all["tables"]![0]!;
+        Assert.Equal((102, 100), ((int)all["count"]!, all["tables"]!.AsArray().Count));
+        Assert.StartsWith("large 500, parted 2, empty1 0", RowsOf(all));
+        Assert.InRange((long)large["rowBytes"]!, 500_000, 700_000);
+
+        await instance.Process.ScalarAsync("CREATE INDEX ON sized.large USING gin (note gin_trgm_ops)");
+        Assert.True((long)(await admin.AskAsync("tables?find=sized.large"))["tables"]![0]!["indexBytes"]! > (long)large["indexBytes"]!);
+
+        JsonNode none = await auditor.AskAsync("tables");
+        Assert.Equal(("", 0, 0), (RowsOf(none), (int)none["count"]!, (int)none["bytes"]!));
+        await instance.Process.ScalarAsync("GRANT SELECT (id) ON sized.parted TO auditor; GRANT DELETE ON sized.empty7 TO auditor");
+        Assert.Equal("parted 2, empty7 0", RowsOf(await auditor.AskAsync("tables")));
+    }
+
+    [Fact]
+    public async Task The_tables_of_another_database_need_the_right_to_connect()
+    {
+        using PageClient admin = await instance.VisitAsync("admin"), outsider = await instance.VisitAsync("outsider");
+        await instance.Process.ScalarAsync("CREATE DATABASE closed");
+        await instance.Process.ScalarAsync("REVOKE CONNECT ON DATABASE closed FROM PUBLIC");
+        await using var inside = new NpgsqlConnection($"{instance.Process.ConnectionString};Database=closed");
+        await inside.OpenAsync();
+        await new NpgsqlCommand("CREATE TABLE ledger (id int PRIMARY KEY); INSERT INTO ledger VALUES (1)", inside).ExecuteNonQueryAsync();
+
+        Assert.Equal("ledger 1", RowsOf(await admin.AskAsync("tables?database=closed")));
+        Assert.Equal("""["closed","postgres"]""", (await admin.AskAsync("tables"))["databases"]!.ToJsonString());
+        Assert.Equal("""["postgres"]""", (await outsider.AskAsync("tables"))["databases"]!.ToJsonString());
+        Assert.Equal(403, await outsider.StatusAsync("GET", "tables?database=closed"));
+        Assert.Equal(400, await outsider.StatusAsync("GET", "tables?database=closed%00"));
+        Assert.Equal(404, await admin.StatusAsync("GET", "tables?database=absent"));
+    }
+
+    [Fact]
     [Trait("speed", "slow")]
     public async Task A_verification_is_noted_beside_its_backup_and_so_is_damage()
     {
@@ -204,6 +298,18 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
 
         await Peer.PicodataAsync(0, "backup", "delete", Path.Combine(shelf, name));
         Assert.Empty(Directory.GetFileSystemEntries(shelf));
+    }
+
+    private static string RowsOf(JsonNode answer) =>
+        string.Join(", ", answer["tables"]!.AsArray().Select(table => $"{table!["name"]} {table["rows"]}"));
+
+    /// <summary>Requests share a reading for a moment. This returns one that was taken after the call.</summary>
+    private static async Task<JsonNode> FreshCountersAsync(PageClient client)
+    {
+        async Task<JsonNode> ReadAsync() => (await client.AskAsync("load"))["instances"]![0]!["counters"]!;
+        JsonNode first = await ReadAsync(), next = first;
+        await Poll.UntilAsync(async () => (double)(next = await ReadAsync())["clock"]! > (double)first["clock"]!, "a new reading");
+        return next;
     }
 
     private static void AssertFields(JsonNode answer, string names) => Assert.Equal(names.Split(' ').Order(), answer.AsObject().Select(field => field.Key).Order());

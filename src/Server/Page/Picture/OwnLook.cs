@@ -21,7 +21,7 @@ internal sealed record LeaderLook(string[] Hears, string[] Voters);
 /// <param name="MayAnswer">As a primary it has a lease, or needs none.</param>
 /// <param name="Leads">Null unless it is the Raft leader.</param>
 internal sealed record MemberLook(Guid Uuid, ReplicationRole Role, long Lsn, bool MayAnswer, bool TakesWrites, bool HasVote, string? Trouble, ReplicaLag[] Replicas, InstanceFigures? Figures, LeaderLook? Leads,
-    ScrubLook[]? Scrubs = null);
+    ScrubLook[]? Scrubs = null, StatementCounters? Statements = null);
 
 /// <summary>A <see cref="ScrubResult"/> without its paths and table names, which not every user may see.</summary>
 internal sealed record ScrubLook(string Subject, DateTimeOffset? WholeAt, bool IsDamaged);
@@ -56,7 +56,8 @@ internal sealed class OwnLook(InstanceContext here, Membership member, InstanceR
         return new MemberLook(
             report.Uuid, report.Role, report.Position.Lsn, node is not null && member.Lease.Allows(node.Answers, node.PrimaryTerm), report.UnwritableFor == TimeSpan.Zero, member.Catalog.IsVoter,
             report.Trouble, replicas, path is null ? null : Measure(path.Database), member.Catalog.IsLeader ? Lead() : null,
-            [.. here.Scrubs.All.Select(result => new ScrubLook(result.Subject, result.WholeAt, result.Damage is not null))]);
+            [.. here.Scrubs.All.Select(result => new ScrubLook(result.Subject, result.WholeAt, result.Damage is not null))],
+            StatementCounters.Read(here.Files.Metrics.Sql, member.Process, here.Time));
     }
 
     public MemberSettings Settings()

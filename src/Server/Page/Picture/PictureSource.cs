@@ -1,16 +1,22 @@
 namespace Picodata.Server;
 
-/// <summary>Gives the present picture. Requests that come together share one, so that more open pages are no more questions to the members. Thread-safe.</summary>
+/// <summary>
+/// Gives the present picture and statement counters. Requests that come together share one round of questions to the members. Thread-safe.
+/// </summary>
 internal sealed class PictureSource(InstanceContext here, Membership member, MemberLooks looks)
 {
     private static readonly TimeSpan ShortestLife = TimeSpan.FromMilliseconds(100), LifeForInstance = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock gate = new();
-    private Task<ClusterPicture>? newest;
+    private Task<(ClusterPicture Picture, StatementLoad Load)>? newest;
     private long drawnAt;
     private TimeSpan life;
 
-    public Task<ClusterPicture> GetAsync(CancellationToken cancel)
+    public async Task<ClusterPicture> GetAsync(CancellationToken cancel) => (await NewestAsync(cancel)).Picture;
+
+    public async Task<StatementLoad> GetLoadAsync(CancellationToken cancel) => (await NewestAsync(cancel)).Load;
+
+    private Task<(ClusterPicture Picture, StatementLoad Load)> NewestAsync(CancellationToken cancel)
     {
         lock (gate)
         {
@@ -23,7 +29,7 @@ internal sealed class PictureSource(InstanceContext here, Membership member, Mem
         }
     }
 
-    private async Task<ClusterPicture> DrawAsync()
+    private async Task<(ClusterPicture Picture, StatementLoad Load)> DrawAsync()
     {
         Dictionary<string, MemberLook?> answers = await looks.AskAsync(member.Model);
         long begun = here.Time.GetTimestamp();
@@ -35,6 +41,6 @@ internal sealed class PictureSource(InstanceContext here, Membership member, Mem
             life = new[] { ShortestLife, LifeForInstance * answers.Count, here.Time.GetElapsedTime(begun) * (answers.Count > 20 ? 10 : 0) }.Max();
         }
 
-        return picture;
+        return (picture, StatementLoad.Of(member.Model, answers, here.Time.GetUtcNow()));
     }
 }

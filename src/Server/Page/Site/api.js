@@ -155,10 +155,18 @@ export class Feed {
     this.#isAsking = false;
     if (era === this.#era) {
       this.failure = answer instanceof Refusal ? answer : null;
-      this.value = this.failure ? this.value : /** @type {T} */ (answer);
+      if (!this.failure) {
+        this.take(/** @type {T} */ (answer));
+      }
+
       this.#nextAt = performance.now() + (this.failure ? 500 : this.pause(this.value));
       redraw();
     }
+  }
+
+  /** @param {T} answer */
+  take(answer) {
+    this.value = answer;
   }
 
   /** What is on its way is outdated: asks anew. */

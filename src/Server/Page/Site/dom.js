@@ -11,6 +11,8 @@
 /** @type {WeakMap<Node, View>} */
 const drawn = new WeakMap();
 
+const SVG_TAGS = ['svg', 'path'];
+
 /**
  * @param {string} name A tag, and classes behind dots.
  * @param {Record<string, Value> | null} [props] Attributes, `on...` listeners, `--...` variables of CSS, and a `key` that tells siblings apart.
@@ -65,7 +67,7 @@ function update(node, view) {
     return text;
   }
 
-  const element = node instanceof HTMLElement ? node : document.createElement(view.tag);
+  const element = node instanceof HTMLElement || node instanceof SVGElement ? node : create(view.tag);
   const before = drawn.get(element)?.props ?? {};
   drawn.set(element, view);
   patch(element, view.children);
@@ -78,8 +80,13 @@ function update(node, view) {
   return element;
 }
 
+/** @param {string} tag */
+function create(tag) {
+  return SVG_TAGS.includes(tag) ? document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);
+}
+
 /**
- * @param {HTMLElement} element
+ * @param {HTMLElement | SVGElement} element
  * @param {string} name
  * @param {Value} value
  */

@@ -1,16 +1,20 @@
-// The frame of the page, and its clock. Only what is shown is asked for, and a hidden tab asks for nothing.
+// The frame of the page, and its clock. Only what is shown is asked for, and the load, so that its graphs have a past when they are opened.
+// A hidden tab asks for nothing.
 /** @import { Picture } from './types.js' */
 import { Feed, logOut, user } from './api.js';
 import { backupsView, shelf } from './backups.js';
 import { act, drawWith, h, patch, redraw } from './dom.js';
+import { load } from './load.js';
 import { loginView } from './login.js';
 import { notice, reasonOf } from './parts.js';
 import { pictureView } from './picture.js';
 import { activity, sessionsView } from './sessions.js';
+import { costs, statementsView } from './statements.js';
+import { tables, tablesView } from './tables.js';
 import { staleVerdict, verdictOf, verdictView } from './verdict.js';
 import { language, switchLanguage, t } from './words.js';
 
-const SECTIONS = /** @type {const} */ (['cluster', 'backups', 'sessions']);
+const SECTIONS = /** @type {const} */ (['cluster', 'statements', 'sessions', 'tables', 'backups']);
 const THEME = 'picodata.theme';
 
 /** Milliseconds after which a picture that is owed makes the last one old. */
@@ -18,6 +22,9 @@ const STALE_AFTER = 2000;
 
 /** @type {Feed<Picture>} */
 const picture = new Feed('picture', () => 200, 8000);
+
+const VIEWS = { cluster: pictureView, statements: statementsView, sessions: sessionsView, tables: tablesView, backups: backupsView };
+const FEEDS = { cluster: picture, statements: costs, sessions: activity, tables, backups: shelf };
 
 let isStale = false;
 
@@ -54,14 +61,14 @@ function content() {
   return h('main', { key: section(), class: isStale && 'stale' },
     isCluster && h('h1.unseen', null, t.cluster),
     (isCluster || verdict.level !== 'ok') && verdictView(verdict, seen, isCluster),
-    isCluster ? pictureView(seen) : section() === 'backups' ? backupsView(seen) : sessionsView());
+    VIEWS[section()](seen));
 }
 
 function draw() {
   document.documentElement.lang = language;
   document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? '';
   if (user() === null) {
-    [picture, shelf, activity].forEach(feed => feed.forget());
+    [load, ...Object.values(FEEDS)].forEach(feed => feed.forget());
     document.title = 'Picodata';
   }
 
@@ -74,7 +81,8 @@ function tick() {
   }
 
   picture.tick();
-  ({ cluster: null, backups: shelf, sessions: activity })[section()]?.tick();
+  load.tick();
+  FEEDS[section()].tick();
   if (isStale !== (picture.failure !== null || picture.waitsFor > STALE_AFTER)) {
     isStale = !isStale;
     redraw();

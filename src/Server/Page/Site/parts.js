@@ -2,7 +2,7 @@
 /** @import { Level } from './types.js' */
 /** @import { Child } from './dom.js' */
 import { Refusal } from './api.js';
-import { h, redraw } from './dom.js';
+import { act, h, redraw, valueOf } from './dom.js';
 import { t } from './words.js';
 
 /**
@@ -45,12 +45,50 @@ export function cell(column, ...content) {
 }
 
 /**
- * @param {string[]} columns The last one has the buttons.
+ * @param {string[]} columns The head of the column with the buttons is for screen readers only.
  * @param {Child} rows
  */
 export function table(columns, rows) {
-  const heads = columns.map((column, index) => h('th', { scope: 'col' }, h('span', { class: index === columns.length - 1 && 'unseen' }, column)));
+  const heads = columns.map(column => h('th', { scope: 'col' }, h('span', { class: column === t.actions && 'unseen' }, column)));
   return h('table', null, h('thead', null, h('tr', null, heads)), h('tbody', null, rows));
+}
+
+/** @param {number} share From 0 to 1. */
+export function meter(share) {
+  return share > 0 && h('span.meter', { '--share': share.toFixed(3) });
+}
+
+/**
+ * @param {string} label
+ * @param {Record<string, string>} options Their texts by their values.
+ * @param {string} chosen
+ * @param {(value: string) => unknown} choose
+ */
+export function choice(label, options, chosen, choose) {
+  return h('select', { key: label, 'aria-label': label, title: label, value: chosen, onchange: act(event => choose(valueOf(event))) },
+    Object.entries(options).map(([value, text]) => h('option', { key: value, value }, text)));
+}
+
+/**
+ * @param {string} label
+ * @param {string} text
+ * @param {(text: string) => unknown} find
+ */
+export function search(label, text, find) {
+  return h('input', { type: 'search', 'aria-label': label, placeholder: label, value: text, oninput: act(event => find(valueOf(event))) });
+}
+
+/**
+ * Escapes the characters that reorder text, so that it reads as the server reads it.
+ * @param {string} text
+ */
+export function visible(text) {
+  return text.replace(/\p{Bidi_Control}/gu, mark => `\\u${mark.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
+/** @param {string} query A long one scrolls. */
+export function statementText(query) {
+  return h('code.statement', { tabindex: query.length > 150 || query.includes('\n') ? 0 : null }, visible(query));
 }
 
 let copied = '';

@@ -121,4 +121,29 @@
 
 /** @typedef {{ instance: string, sessions: Session[] }} Activity */
 
+/**
+ * @typedef {{ process: string, clock: number, failed: number, seconds: number, buckets: number[] }} Counters
+ * @typedef {{ at: string, bounds: number[], instances: { name: string, counters: Counters | null }[] }} Load
+ */
+
+/**
+ * @typedef {object} Cost
+ * @property {string | null} id
+ * @property {string} user
+ * @property {string} database
+ * @property {string | null} query
+ * @property {number} calls
+ * @property {number} rows
+ * @property {number} seconds
+ * @property {number} maxSeconds
+ */
+
+/** @typedef {{ at: string, instances: string[], warnings: string[], statements: Cost[] }} Costs */
+
+/**
+ * @typedef {{ replicaset: string, rows: number, bytes: number }} TablePart
+ * @typedef {{ schema: string, name: string, rows: number, rowBytes: number, indexBytes: number, parts: TablePart[] }} TableSize
+ * @typedef {{ database: string, databases: string[], missing: string[], count: number, bytes: number, tables: TableSize[] }} Tables
+ */
+
 export {};

@@ -36,6 +36,17 @@ export function duration(seconds) {
   return `${count(Math.max(0, seconds) / length, seconds < 10 ? 1 : 0)}\u00a0${unit}`;
 }
 
+/** @param {number} seconds It may be far below a second. */
+export function latency(seconds) {
+  const [value, unit] = seconds < 0.001 ? [seconds * 1e6, t.microsecond] : [seconds * 1000, t.millisecond];
+  return seconds < 1 ? `${count(value, value < 10 ? 1 : 0)}\u00a0${unit}` : duration(seconds);
+}
+
+/** @param {number} perSecond */
+export function rate(perSecond) {
+  return count(perSecond, perSecond < 1 ? 3 : perSecond < 20 ? 1 : 0);
+}
+
 /**
  * @param {string} then
  * @param {string} now By the server's clock too: that of the browser may be wrong.
@@ -48,6 +59,11 @@ export function age(then, now) {
 /** @param {string | number} time */
 export function moment(time) {
   return `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+}
+
+/** @param {number} time */
+export function timeOfDay(time) {
+  return new Date(time).toISOString().slice(11, 19);
 }
 
 /**

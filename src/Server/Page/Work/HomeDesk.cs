@@ -1,26 +1,14 @@
-using Picodata.Core;
-using Picodata.PgWire;
 using Picodata.Sql;
 
 namespace Picodata.Server;
 
-/// <summary>
-/// Does at the home's primary what a page asks for. Statements run in an SQL session of the visitor, one for each order, so that rights, limits and the audit log
-/// are those of SQL. Thread-safe.
-/// </summary>
-internal sealed class HomeDesk(InstanceContext here, Membership member, InstanceSql sql, PageUsers users, ShelfLook shelf, BackupJobs jobs)
+/// <summary>Does at the home's primary what the web UI asks for, after checking the visitor. Thread-safe.</summary>
+internal sealed class HomeDesk(
+    InstanceContext here, Membership member, VisitorSql sql, PageUsers users, ShelfLook shelf, BackupJobs jobs, SpaceSizes sizes)
 {
     public const string Procedure = ".proc_page_order";
 
-    /// <summary>A primary without a lease holds its answers back.</summary>
-    private static readonly TimeSpan StatementLimit = TimeSpan.FromSeconds(5);
-
-    private readonly PgConnectionService door = new(sql.Engine, new PgWireOptions { IsProved = true, Gate = here.Gate }, here.Time, here.Loggers.CreateLogger("Http"));
-
-    private bool IsPrimary => sql.Role.IsOpen && member.IsHome;
-
-    /// <summary>Its sessions end with the engine, as all others do.</summary>
-    public void OpenDoor() => sql.Role.Doors.Add(door);
+    private bool IsPrimary => sql.IsOpen && member.IsHome;
 
     /// <summary>Why a visitor's session is over; null while it is not. Only the home's primary knows who is locked out.</summary>
     public HttpRefusal? WhyEnded(UserStanding? standing, Visitor visitor) =>
@@ -44,35 +32,26 @@ internal sealed class HomeDesk(InstanceContext here, Membership member, Instance
         return order.Work switch
         {
             HomeWork.Confirm => new HomeAnswer(),
-            HomeWork.ListSessions => new HomeAnswer(Sessions: SessionActivity.Read(member.Self.Name, await QueryAsync(order, SessionActivity.Query, cancel))),
-            HomeWork.Cancel or HomeWork.Terminate => new HomeAnswer(Signal: new SignalAnswer((await QueryAsync(order, SessionActivity.Signal(order), cancel)).Rows is [["t"]])),
+            HomeWork.ListSessions => new HomeAnswer(Sessions: await ListSessionsAsync(order, cancel)),
+            HomeWork.ListStatements => new HomeAnswer(Statements: await ListStatementsAsync(order, cancel)),
+            HomeWork.ListTables => new HomeAnswer(Tables: await ListTablesAsync(order, cancel)),
+            HomeWork.Cancel or HomeWork.Terminate => new HomeAnswer(Signal: await SignalAsync(order, cancel)),
             HomeWork.ListBackups => new HomeAnswer(Backups: await shelf.TellAsync(order.Visitor, isPrimary: true, jobs.Last, cancel)),
-            HomeWork.BackUp or HomeWork.BackUpChanges => new HomeAnswer(Job: jobs.BackUp(order, limit => ConnectAsync(order, limit))),
+            HomeWork.BackUp or HomeWork.BackUpChanges => new HomeAnswer(Job: jobs.BackUp(order, limit => sql.ConnectAsync(order, limit))),
             HomeWork.Verify or HomeWork.RestoreOnTrial => new HomeAnswer(Job: jobs.Verify(order)),
             _ => throw HttpRefusal.Unavailable($"{member.Self.Name} runs version {ProgramVersion.Text}, which does not support this request"),
         };
     }
 
-    private Task<PgClient> ConnectAsync(HomeOrder order, CancellationToken cancel) =>
-        PgClient.BeginAsync(new LocalStream(door, order.Address), cancel, PgClient.FirstDatabase, order.Visitor.User, "picodata page");
+    private async Task<SessionsAnswer> ListSessionsAsync(HomeOrder order, CancellationToken cancel) =>
+        SessionActivity.Read(member.Self.Name, (await sql.QueryAsync(order, SessionActivity.Query, cancel)).Last);
 
-    private async Task<PgResult> QueryAsync(HomeOrder order, string query, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(StatementLimit);
-        try
-        {
-            using PgClient session = await ConnectAsync(order, limit.Token);
-            return (await session.QueryAsync(query, limit.Token))[0];
-        }
-        catch (Exception failed) when (failed is PgServerException or IOException)
-        {
-            Exception reason = failed.InnerException as PgServerException ?? failed;
-            throw reason is PgServerException { SqlState: SqlStates.InsufficientPrivilege } ? HttpRefusal.Forbidden(reason.Message) : HttpRefusal.Unavailable(reason.Message);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw HttpRefusal.Unavailable($"{member.Self.Name} has not answered within {StatementLimit.TotalSeconds:F0} s");
-        }
-    }
+    private async Task<SignalAnswer> SignalAsync(HomeOrder order, CancellationToken cancel) =>
+        new((await sql.QueryAsync(order, SessionActivity.Signal(order), cancel)).Last.Rows is [["t"]]);
+
+    private async Task<StatementsAnswer> ListStatementsAsync(HomeOrder order, CancellationToken cancel) =>
+        StatementCosts.Read(await sql.QueryAsync(order, StatementCosts.Query, cancel), member.Model, here.Time.GetUtcNow());
+
+    private async Task<TablesAnswer> ListTablesAsync(HomeOrder order, CancellationToken cancel) =>
+        TableSizes.Read(order, await sql.QueryAsync(order, TableSizes.Query, cancel), await sizes.GatherAsync(cancel));
 }

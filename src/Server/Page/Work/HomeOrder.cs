@@ -13,6 +13,8 @@ internal enum HomeWork
     BackUpChanges = 6,
     Verify = 7,
     RestoreOnTrial = 8,
+    ListStatements = 9,
+    ListTables = 10,
 }
 
 /// <param name="Address">The client's, as <c>pg_stat_activity</c> shows it.</param>
@@ -26,10 +28,18 @@ internal sealed record HomeOrder(HomeWork Work, Visitor Visitor, string? Address
 
     /// <inheritdoc cref="SignalWish.Start"/>
     public long? Start { get; init; }
+
+    /// <summary>The database to connect to; null for the first one.</summary>
+    public string? Database { get; init; }
+
+    /// <summary>A text that the names of the listed tables must contain.</summary>
+    public string? Find { get; init; }
 }
 
 /// <summary>Has the one part that the order asked for.</summary>
-internal sealed record HomeAnswer(SessionsAnswer? Sessions = null, SignalAnswer? Signal = null, BackupsAnswer? Backups = null, BackupJob? Job = null);
+internal sealed record HomeAnswer(
+    SessionsAnswer? Sessions = null, SignalAnswer? Signal = null, BackupsAnswer? Backups = null, BackupJob? Job = null,
+    StatementsAnswer? Statements = null, TablesAnswer? Tables = null);
 
 /// <param name="Start">As the list has shown it: <c>statementStart</c> to cancel, <c>sessionStart</c> to terminate. Nothing is done when it is another by now.</param>
 internal sealed record SignalWish(long? Start);

@@ -8,8 +8,10 @@ namespace Picodata.EndToEnd.Cluster;
 public sealed class DirectCluster : IAsyncLifetime
 {
     private readonly TempDirectory directory = new();
-    private readonly string door = $"127.0.0.1:{Ports.Next()}";
     private int tables;
+
+    /// <summary>The HTTP address of i2.</summary>
+    public string Door { get; } = $"127.0.0.1:{Ports.Next()}";
 
     /// <summary>Values of an integer distribution key.</summary>
     public long[] Keys { get; private set; } = [];
@@ -37,7 +39,7 @@ public sealed class DirectCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(door) } : plan);
+        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(Door) } : plan);
         Processes = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 1, plans);
         await AtHomeAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await AtHomeAsync("ALTER SYSTEM SET max_prepared_transactions = 10");
@@ -63,12 +65,12 @@ public sealed class DirectCluster : IAsyncLifetime
     public Task<object?> AtHomeAsync(string sql) => Processes["i1"].ScalarAsync(sql);
 
     /// <summary>Direct statements that i2 has run, or direct blocks that it has committed.</summary>
-    public async Task<double> CountAsync(string what = "direct_statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_{what}_total");
+    public async Task<double> CountAsync(string what = "direct_statements") => (await Scraped.FromAsync(Door)).Sum($"pico_sql_{what}_total");
 
     /// <summary>Transactions of i2's clients that have needed the home for a reason.</summary>
     /// <param name="reason">Null for all.</param>
     public async Task<double> CountAtHomeAsync(string? reason = null) =>
-        (await Scraped.FromAsync(door)).Sum("pico_sql_home_transactions_total", reason is null ? "reason=" : $"reason=\"{reason}\"");
+        (await Scraped.FromAsync(Door)).Sum("pico_sql_home_transactions_total", reason is null ? "reason=" : $"reason=\"{reason}\"");
 
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")
