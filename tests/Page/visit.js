@@ -98,26 +98,35 @@ async function cancelStatement() {
 async function findSlowStatement() {
   await checkFigures(page);
   await go('Statements');
-  await sees('.stack', 'Successful statements in the last');
   await order('sql', `SELECT ${Array.from({ length: 200 }, (_, n) => `id AS "<b>${n}"`).join(', ')} FROM orders`);
-  await order('sql', 'SELECT pg_sleep(0.6), count(*) FROM orders');
   for (let id = 1; id <= 20; id++) {
     await order('sql', `SELECT note FROM orders WHERE id = ${id}`);
   }
 
-  await sees('.costs tr:has-text("SELECT note FROM orders WHERE id = $1") [data-column=Calls]', /^20[^,]/);
-  await sees('.costs tr:has-text("count(*) FROM orders") [data-column="Mean time"]', /\d{3}\sms|\d\ss/);
-  await sees('.costs .statement', '"<b>1"');
+  // One run could fall into an interval that is left out, as when i1 is declared offline.
+  const slow = page.locator('.costs tr:has-text("count(*) FROM orders") [data-column="Mean time"]', { hasText: /\d{3}\sms|\d\ss/ });
+  for (let runs = 0; !await slow.isVisible(); runs++) {
+    assert.ok(runs < 200, 'the slow statement is not listed');
+    await order('sql', 'SELECT pg_sleep(0.3), count(*) FROM orders');
+  }
+
+  await sees('.stack', 'Successful statements in the last');
   await sees('.graph:has-text("Latency") .second', /max (\d{3}\sms|[\d.]+\ss)/);
   await sees('.graph:has-text("per second") .first', /max [1-9]/);
   assert.match(await page.locator('path.curve.first').first().getAttribute('d'), /^M[\d. ]+H[\d.]+V/);
   await page.locator('.plot').first().hover();
-  await look(page, 'statements');
+  await page.locator('path.pointer').nth(1).waitFor({ state: 'attached' });
 
-  await page.getByLabel('Order by').selectOption('Calls');
-  await sees('.costs tbody tr:first-child', 'SELECT note FROM orders');
   await page.getByLabel('Period').selectOption('All time');
-  await page.getByLabel('Find a statement').fill('PG_STAT_');
+  await sees('.costs tr:has-text("SELECT note FROM orders WHERE id = $1") [data-column=Calls]', /^20$/);
+  await sees('.costs .statement', '"<b>1"');
+  await look(page, 'statements');
+  await page.getByLabel('Order by').selectOption('Calls');
+  const calls = (await page.locator('.costs [data-column=Calls]').allTextContents()).map(Number);
+  assert.deepEqual(calls, calls.toSorted((one, other) => other - one));
+  await page.getByLabel('Find a statement').fill('SELECT ID');
+  await sees('.costs tbody tr:only-child', '"<b>1"');
+  await page.getByLabel('Find a statement').fill('pg_stat_');
   await sees('.panel', 'Nothing matches the search');
 }
 
@@ -165,10 +174,9 @@ async function onTelephone() {
   assert.equal(await small.locator('.costs', { hasText: 'orders' }).count(), 0);
   await sees('.notice', 'Нет данных от i1', small);
   await look(small, 'narrow-statements');
-  await small.tap('a[href="#tables"]');
-  await sees('.panel', 'нет таблиц, на которые у вас есть права', small);
   await order('sql', 'GRANT SELECT ON orders TO clerk');
-  await sees('[data-table=orders]', 'КиБ', small);
+  await small.tap('a[href="#tables"]');
+  await sees('tr:only-child[data-table=orders]', 'КиБ', small);
   await look(small, 'narrow-tables');
   await order('sql', 'REVOKE SELECT ON orders FROM clerk');
   await order('sql', 'DROP USER clerk');

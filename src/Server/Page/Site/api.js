@@ -128,7 +128,7 @@ export class Feed {
 
   /**
    * @param {string} route
-   * @param {(value: T | null) => number} pause Milliseconds between an answer and the next question.
+   * @param {(value: T | null, took: number) => number} pause Milliseconds between an answer, which took so many, and the next question.
    * @param {number} [patience]
    */
   constructor(route, pause, patience) {
@@ -159,7 +159,7 @@ export class Feed {
         this.take(/** @type {T} */ (answer));
       }
 
-      this.#nextAt = performance.now() + (this.failure ? 500 : this.pause(this.value));
+      this.#nextAt = performance.now() + (this.failure ? 500 : this.pause(this.value, performance.now() - this.#askedAt));
       redraw();
     }
   }

@@ -211,6 +211,7 @@ export const english = {
   latency: 'Latency',
   mean: 'Mean',
   p99: '99th percentile',
+  noValue: 'none',
   peak: /** @type {Of} */ (value => `max ${value}`),
   uncounted: /** @type {Of} */ (names => `No figures from ${names}. The shaded part of the graphs covers only the other instances.`),
   costliest: 'Costliest statements',

@@ -87,7 +87,7 @@ function legend(graph, period, shown) {
     return h('div', { class: curve.kind },
       h('dt', null, curve.name),
       h('dd', null,
-        h('b', null, value === null ? '–' : graph.write(value)),
+        h('b', null, value === null ? t.noValue : graph.write(value)),
         h('small', null, all.length > 0 && t.peak(graph.write(Math.max(...all))))));
   }));
 }

@@ -23,7 +23,8 @@ class TableFeed extends /** @type {typeof Feed<Tables>} */ (Feed) {
   }
 }
 
-export const tables = new TableFeed(ROUTE, () => 5000);
+// Thousands of tables take the primary a while, so they are asked for less often.
+export const tables = new TableFeed(ROUTE, (_, took) => Math.min(30000, Math.max(5000, 50 * took)));
 
 /**
  * @param {TableSize} one

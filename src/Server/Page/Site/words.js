@@ -44,7 +44,7 @@ export function latency(seconds) {
 
 /** @param {number} perSecond */
 export function rate(perSecond) {
-  return count(perSecond, perSecond < 1 ? 3 : perSecond < 20 ? 1 : 0);
+  return count(perSecond, perSecond < 0.1 ? 3 : perSecond < 1 ? 2 : perSecond < 20 ? 1 : 0);
 }
 
 /**
