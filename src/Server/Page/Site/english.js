@@ -221,7 +221,7 @@ export const english = {
   measures: { seconds: 'Total time', mean: 'Mean time', calls: 'Calls', rows: 'Rows' },
   findStatement: 'Find a statement',
   measuring: 'Measuring…',
-  inLast: /** @type {Of} */ (span => `Successful statements in the last ${span}.`),
+  inLast: /** @type {OfTwo} */ ((span, time) => `Successful statements in the last ${span}, as of ${time} UTC.`),
   sinceReset: 'Successful statements since the instances started, or since pg_stat_statements_reset().',
   firstOf: /** @type {(part: number, all: string) => string} */ ((part, all) => `The first ${part} of ${all} are shown.`),
   percent: /** @type {Of} */ (number => `${number}%`),

@@ -219,7 +219,7 @@ export const russian = {
   measures: { seconds: 'Общее время', mean: 'Среднее время', calls: 'Вызовы', rows: 'Строки' },
   findStatement: 'Найти запрос',
   measuring: 'Идёт замер…',
-  inLast: span => `Успешные запросы за последние ${span}.`,
+  inLast: (span, time) => `Успешные запросы за последние ${span}, по состоянию на ${time} UTC.`,
   sinceReset: 'Успешные запросы с запуска инстансов или с вызова pg_stat_statements_reset().',
   firstOf: (part, all) => `Показаны первые ${part} из ${all}.`,
   percent: number => `${number}\u00a0%`,

@@ -6,7 +6,7 @@ import { h } from './dom.js';
 import { History } from './history.js';
 import { loadView } from './load.js';
 import { cell, choice, meter, notice, reasonOf, search, statementText, table } from './parts.js';
-import { count, duration, latency, rate, t } from './words.js';
+import { count, duration, latency, rate, t, timeOfDay } from './words.js';
 
 const SHOWN = 25;
 
@@ -83,7 +83,8 @@ function ranking(seen) {
   const columns = [t.statement, t.measures.seconds, t.measures.calls, t.measures.mean, t.measures.rows];
   return [
     h('p.quiet', { key: 'period' },
-      watched === null ? t.sinceReset : t.inLast(duration(watched)), found.length > SHOWN && ` ${t.firstOf(SHOWN, count(found.length))}`),
+      watched === null ? t.sinceReset : t.inLast(duration(watched), timeOfDay(Date.parse(seen.at))),
+      found.length > SHOWN && ` ${t.firstOf(SHOWN, count(found.length))}`),
     shown.length > 0
       ? h('div.panel.list.figures.costs', { key: 'list' }, table(columns, shown.map(cost => row(cost, total, watched))))
       : h('p.panel.quiet', null, all.length > 0 ? t.noMatch : t.noStatements),
