@@ -64,6 +64,13 @@ public sealed class RentedSession
 
             await messages().ConfigureAwait(false);
             (BlockEnd end, SessionChange? change) = (Conclude(), ChangeOfSession());
+            if (!round.HasRows)
+            {
+                // Nothing has to be kept, as for a lone BEGIN or COMMIT, so the statements count at once.
+                core.Clock.BeginEnd();
+                core.Clock.CountHeld(hasFailed: false);
+            }
+
             outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync(terms.Ticket!) : TryKeepAndNotifyAsync(terms))
                 .ConfigureAwait(false)
                 ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }

@@ -136,6 +136,27 @@ public sealed class DirectActivityTests(DirectCluster cluster)
         Assert.Equal("4 4 1", await RunAsync(client, counts));
     }
 
+    [Fact]
+    public async Task Statement_statistics_count_the_begin_and_the_commit_of_a_direct_block()
+    {
+        const string counts = "SELECT string_agg(query || ' ' || calls, ', ' ORDER BY query) FROM pg_stat_statements WHERE query ~ '^[BC]'";
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await cluster.Processes.UntilAsync("a block is direct", async () =>
+        {
+            await cluster.AtHomeAsync("SELECT pg_stat_statements_reset()");
+            double before = await cluster.CountAsync("direct_blocks");
+            foreach (string sql in (string[])["BEGIN", $"UPDATE {t} SET n = n + 1 WHERE id = {Key}", "COMMIT"])
+            {
+                await RunAsync(client, sql);
+            }
+
+            return await cluster.CountAsync("direct_blocks") > before;
+        });
+
+        Assert.Equal("BEGIN 1, COMMIT 1", await cluster.AtHomeAsync(counts));
+    }
+
     private static string QueryFor(NpgsqlConnection client, string columns) =>
         $"SELECT concat_ws(', ', {columns}) FROM pg_stat_activity a LEFT JOIN _pico_direct_session USING (pid) "
             + $"WHERE pid = {client.ProcessID}";
