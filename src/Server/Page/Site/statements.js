@@ -104,6 +104,6 @@ export function statementsView() {
         choice(t.orderBy, t.measures, wish.order, order => Object.assign(wish, { order })),
         search(t.findStatement, wish.find, find => Object.assign(wish, { find })))),
     costs.failure && notice('bad', reasonOf(costs.failure)),
-    seen?.warnings.map(warning => notice('warn', warning)),
+    seen?.warnings.map(warning => notice('warn', h('p', null, warning))),
     seen ? ranking(seen) : !costs.failure && h('p.panel.quiet', null, t.loading));
 }
