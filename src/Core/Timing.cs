@@ -3,6 +3,23 @@ namespace Picodata.Core;
 /// <summary>Waiting through the clock that was given.</summary>
 public static class Timing
 {
+    /// <summary>The system's timers run on a coarser clock than timestamps do, so they can ring this much early.</summary>
+    private static readonly TimeSpan EarlyRing = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>
+    /// The time until the clock's next multiple of <paramref name="period"/>, which is at most that period. Loops that pause for it
+    /// wake together, and a wake-up costs an idle process more than their work does. Not for a wait that needs a minimum length.
+    /// </summary>
+    public static TimeSpan UntilTick(this TimeProvider time, TimeSpan period)
+    {
+        var left = new TimeSpan(period.Ticks - (time.GetElapsedTime(0).Ticks % period.Ticks));
+        return left > EarlyRing ? left : period;
+    }
+
+    /// <summary>Completes after <see cref="UntilTick"/>.</summary>
+    public static ValueTask WaitForTickAsync(this TimeProvider time, TimeSpan period, CancellationToken cancel) =>
+        time.WaitAsync(time.UntilTick(period), cancel);
+
     /// <summary>Completes after a span of the clock's time; a cancelled token ends it with <see cref="OperationCanceledException"/>.</summary>
     public static async ValueTask WaitAsync(this TimeProvider time, TimeSpan span, CancellationToken cancel)
     {

@@ -118,7 +118,9 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
                 rest = Pause;
             }
 
-            await WaitAsync(rest, rest < Pause ? Never : changed, cancel).ConfigureAwait(false);
+            // Only the pause between looks may be cut short. The rest after a move is owed to writers (V1).
+            await WaitAsync(rest == Pause && refused.IsEmpty ? time.UntilTick(Pause) : rest, rest < Pause ? Never : changed, cancel)
+                .ConfigureAwait(false);
         }
     }
 

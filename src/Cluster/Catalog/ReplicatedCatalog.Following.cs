@@ -76,9 +76,10 @@ public sealed partial class ReplicatedCatalog
         {
             try
             {
+                Task changed = RoleChanged;
                 if (IsVoter)
                 {
-                    await environment.Time.WaitAsync(options.FeedInterval, cancel).ConfigureAwait(false);
+                    await Task.WhenAny(changed, environment.Time.WaitForTickAsync(KeepInterval, cancel).AsTask()).ConfigureAwait(false);
                     continue;
                 }
                 ImmutableArray<string> sources = [.. OtherAddresses];

@@ -371,7 +371,8 @@ public sealed partial class ReplicatedCatalog
                     await changed.WaitAsync(cancel).ConfigureAwait(false);
                     continue;
                 }
-                await Task.WhenAny(voting.Failure, changed, lookWanted.Task, environment.Time.WaitAsync(KeepInterval, cancel).AsTask()).ConfigureAwait(false);
+                Task tick = environment.Time.WaitForTickAsync(KeepInterval, cancel).AsTask();
+                await Task.WhenAny(voting.Failure, changed, lookWanted.Task, tick).ConfigureAwait(false);
                 cancel.ThrowIfCancellationRequested();
                 bool isWanted = lookWanted.Task.IsCompleted;
                 if (isWanted)

@@ -117,8 +117,12 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
                     await tools.Time.WaitAsync(spent, cancel);
                 }
 
-                await tools.Time.PauseAsync(Governor.LookAgainIn(model, seen, tools.Timings), [newer, change, .. running.Values.Where(task => !task.IsCompleted)]);
-                await Task.Yield();
+                Task[] reasons = [newer, change, .. running.Values.Where(task => !task.IsCompleted)];
+                await tools.Time.PauseAsync(OnTick(Governor.LookAgainIn(model, seen, tools.Timings)), reasons);
+                if (reasons.Any(reason => reason.IsCompleted))
+                {
+                    await Task.Yield();
+                }
             }
         }
         finally
@@ -129,6 +133,15 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
             pausedUntil.Clear();
             activations.Clear();
         }
+    }
+
+    /// <summary>Shortens a routine pause to a tick of the clock. A near deadline and the retry of a failed step keep their time.</summary>
+    private TimeSpan OnTick(TimeSpan pause)
+    {
+        long now = tools.Time.GetTimestamp();
+        TimeSpan retry = tools.Timings.StepRetry;
+        return pause < retry || pausedUntil.Any(step => step.Value > now) ? pause
+            : tools.Time.UntilTick(pause < retry * 2 ? retry : retry * 2);
     }
 
     /// <summary>Writes the governor's row; returns who governed before.</summary>

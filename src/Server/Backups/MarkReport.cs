@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
+using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql.SystemViews;
 
@@ -48,7 +49,8 @@ internal sealed class MarkReport(InstanceContext here, SqlInRole sql)
     /// <summary>Logs the beginning and the end of each fault.</summary>
     public async Task WatchAsync(CancellationToken cancel)
     {
-        for (bool isAlarmed = false; here.Config.ArchiveDir is not null; await Task.Delay(Interval, here.Time, cancel))
+        bool isAlarmed = false;
+        for (; here.Config.ArchiveDir is not null; await Task.Delay(here.Time.UntilTick(Interval), here.Time, cancel))
         {
             string? fault = Fault();
             if (fault is not null && !isAlarmed)

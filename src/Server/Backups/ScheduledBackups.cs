@@ -45,7 +45,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
                 here.Log.LogWarning("the backup schedule could not be checked: {Reason}", gone.Message);
             }
 
-            await Task.Delay(ScheduleInterval, here.Time, cancel);
+            await Task.Delay(here.Time.UntilTick(ScheduleInterval), here.Time, cancel);
         }
     }
 

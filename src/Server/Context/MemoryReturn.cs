@@ -26,9 +26,9 @@ internal sealed class MemoryReturn(MemoryShare clients)
     public async Task RunAsync(TimeProvider time, CancellationToken cancel)
     {
         settledHeap = GC.GetGCMemoryInfo().TotalCommittedBytes;
-        using var timer = new PeriodicTimer(Interval, time);
-        while (await timer.WaitForNextTickAsync(cancel))
+        while (true)
         {
+            await time.WaitForTickAsync(Interval, cancel);
             WatchClients();
             WatchHeap();
         }

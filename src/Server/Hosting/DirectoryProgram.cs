@@ -24,7 +24,7 @@ internal sealed class DirectoryProgram(IFileSystem files, string directory, ILog
     {
         for (bool? isKept = null; ;)
         {
-            TimeSpan pause = LookInterval;
+            TimeSpan pause = time.UntilTick(LookInterval);
             try
             {
                 Note();

@@ -66,7 +66,7 @@ internal sealed class InstanceScrubbing
         {
             while (true)
             {
-                await here.Time.WaitAsync(Tick, cancel);
+                await here.Time.WaitForTickAsync(Tick, cancel);
                 for (int i = 0; i < jobs.Length; i++)
                 {
                     running[i] = running[i].IsCompleted ? jobs[i].RunIfDueAsync(cancel) : running[i];

@@ -60,7 +60,9 @@ public sealed class Marker
             long began = Time.GetTimestamp();
             await MarkAsync().WaitAsync(cancel).ConfigureAwait(false);
             long rest = Math.Max((Interval - Time.GetElapsedTime(began)).Ticks, cutTime.Ticks * RestFactor);
-            TimeSpan pause = MayNeedMarks ? new TimeSpan(Math.Clamp(rest, TimeSpan.TicksPerMillisecond, LongestRest.Ticks)) : LongestRest;
+            TimeSpan pause = MayNeedMarks
+                ? new TimeSpan(Math.Clamp(rest, TimeSpan.TicksPerMillisecond, LongestRest.Ticks))
+                : Time.UntilTick(LongestRest);
             await Time.WaitAsync(pause, cancel).ConfigureAwait(false);
         }
     }

@@ -30,7 +30,8 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         sequenceLine = new SequenceLine(peers, reign.Time);
         watched = new WatchedBlocks(reign, peers.FailoverTime, () => TakesBlocks);
         waits = new WaitReporter(reign, peers.FailoverTime / 4);
-        sweeping = reign.Time.CreateTimer(_ => Sweep(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
+        TimeSpan interval = peers.FailoverTime / 10;
+        sweeping = reign.Time.CreateTimer(_ => Sweep(), null, reign.Time.UntilTick(interval), interval);
     }
 
     public OwnerReign Reign { get; }

@@ -71,7 +71,7 @@ internal sealed class Checkpointer : IAsyncDisposable
     public void Start()
     {
         environment.Threads.Start("picodata checkpoint", Run);
-        ticker = environment.Time.CreateTimer(_ => wake.Set(), null, Tick, Tick);
+        ticker = environment.Time.CreateTimer(_ => wake.Set(), null, environment.Time.UntilTick(Tick), Tick);
     }
 
     public Task<long> CheckpointAsync(CancellationToken cancel)
