@@ -32,7 +32,7 @@ public sealed class CommittedLog : IDisposable
     /// <summary>Everything up to here is committed.</summary>
     public long CommitLsn => primary.CommitLsn;
 
-    /// <summary>Ends some 50 ms later, when it is time to look again.</summary>
+    /// <summary>Ends when it is time to look again: within 50 ms of a write, and after 250 ms when there is none.</summary>
     public ValueTask WaitAsync(CancellationToken cancel) => wake.WaitAsync(cancel);
 
     /// <summary>

@@ -12,7 +12,8 @@ namespace Picodata.Replication;
 /// <param name="tryDisk">Why the disk takes nothing, or null; true: by writing to it, false: by its room alone.</param>
 internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1), TrialInterval = TimeSpan.FromMilliseconds(250);
+    /// <summary>The room is looked at once a second: the tick that is due then may come a moment early.</summary>
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(950), TrialInterval = TimeSpan.FromMilliseconds(250);
 
     private volatile Trouble? trouble;
     private volatile bool isRefused;
@@ -25,6 +26,9 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
     /// <summary>Since when, as a span; zero when the disk takes writes.</summary>
     public TimeSpan Lasts => trouble is { } present ? time.GetElapsedTime(present.Since) : TimeSpan.Zero;
 
+    /// <summary>True from a refused write until the disk has taken a piece.</summary>
+    public bool IsInDoubt => isRefused || trouble is not null;
+
     /// <summary>A write was refused: the disk is tried at the next <see cref="Tick"/>. Any thread, waits for nothing.</summary>
     public void Refused()
     {
@@ -32,10 +36,10 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
         Volatile.Write(ref lookedAt, long.MinValue / 2);
     }
 
-    /// <summary>Several times a second.</summary>
+    /// <summary>Every second, and several times a second while <see cref="IsInDoubt"/>.</summary>
     public void Tick()
     {
-        bool tries = isRefused || trouble is not null;
+        bool tries = IsInDoubt;
         if (time.GetElapsedTime(Volatile.Read(ref lookedAt)) < (tries ? TrialInterval : LookInterval) || Interlocked.Exchange(ref isLooking, 1) != 0)
         {
             return;
@@ -47,7 +51,7 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
     /// <summary>Completes when the disk takes writes, as far as is known.</summary>
     public async ValueTask WaitAsync(CancellationToken cancel)
     {
-        while (isRefused || trouble is not null)
+        while (IsInDoubt)
         {
             await time.WaitAsync(TrialInterval, cancel).ConfigureAwait(false);
         }

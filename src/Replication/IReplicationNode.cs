@@ -93,6 +93,12 @@ public sealed record ReplicationOptions
     /// </summary>
     public Func<bool> MayAcknowledge { get; init; } = static () => true;
 
+    /// <summary>
+    /// Called within a tick after the role or the contact with the cluster has changed, or shipped rows have changed the SQL catalog.
+    /// It must not wait.
+    /// </summary>
+    public Action? StateChanged { get; init; }
+
     /// <summary>The same where a message to a replica and its answer may be on the way for so long: acknowledging takes one round trip, coming back five.</summary>
     public ReplicationOptions Over(TimeSpan roundTrip) => this with
     {

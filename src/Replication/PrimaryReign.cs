@@ -270,13 +270,23 @@ internal sealed class PrimaryReign : IDisposable
         }
     }
 
-    /// <summary>It has no replicas, nobody else reads its log, and no commit waits: <see cref="Tick"/> has nothing to do.</summary>
-    public bool IsUnwatched
+    /// <summary>No commit waits, and the in-sync set needs no change: a tick only sends heartbeats.</summary>
+    public bool IsIdle
     {
         get
         {
             lock (sync)
-                return replicas.Count == 0 && watchers.Count == 0 && commit >= ownSynced;
+                return commit >= written && replicas.Values.All(IsAtRest);
+        }
+    }
+
+    /// <summary>It has replicas, or others read its log.</summary>
+    public bool IsFollowed
+    {
+        get
+        {
+            lock (sync)
+                return HasReaders;
         }
     }
 
@@ -390,6 +400,11 @@ internal sealed class PrimaryReign : IDisposable
     private void Judge() => answers = frozen ? AnswerRule.Never
         : reign.InSync.Count == 1 && reign.InSync.Contains(options.Name) && !replicas.Values.Any(replica => replica.IsProposed) ? AnswerRule.Always
         : AnswerRule.WithLease;
+
+    /// <summary>It is in sync and has all rows, or it is neither in sync nor about to be.</summary>
+    private bool IsAtRest(ReplicaState replica) => reign.InSync.Contains(replica.Name)
+        ? replica.Acknowledged >= written && !replica.LostRows
+        : replica.Feed is null && !replica.IsProposed;
 
     private bool Counts(ReplicaState replica) => (reign.InSync.Contains(replica.Name) || replica.IsProposed) && !replica.IsLeaving;
 

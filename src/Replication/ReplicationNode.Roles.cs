@@ -80,6 +80,7 @@ public sealed partial class ReplicationNode
             if (primary is not { } present || Role != ReplicationRole.Primary || Volatile.Read(ref reignIsLost))
                 throw new PeerException(PeerFailure.Refused, $"{options.Name} is not primary");
             using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel, disposing.Token, present.Ended);
+            ticker.Stir();
             await act(present, all.Token).ConfigureAwait(false);
         }
         finally
@@ -92,20 +93,30 @@ public sealed partial class ReplicationNode
     private bool IsCurrent(PrimaryReign present, long commit) =>
         commit >= Volatile.Read(ref reignLsn) && primary == present && Role == ReplicationRole.Primary && options.MayAcknowledge();
 
-    public void Written(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows) => primary?.TakeWritten(afterLsn, lastLsn, rows);
+    public void Written(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows)
+    {
+        primary?.TakeWritten(afterLsn, lastLsn, rows);
+        ticker.Stir();
+    }
 
-    public void WrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy) => primary?.TakeWrittenLarge(afterLsn, lastLsn, copy);
+    public void WrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy)
+    {
+        primary?.TakeWrittenLarge(afterLsn, lastLsn, copy);
+        ticker.Stir();
+    }
 
     public void Synced(long lsn)
     {
         primary?.TakeSynced(lsn);
         follower?.WakeAcknowledger();
+        ticker.Stir();
     }
 
     /// <remarks>M4: called before anybody can write again.</remarks>
     public void TakenBack(long lsn, string reason)
     {
         Disk.Refused();
+        ticker.Stir();
         Volatile.Write(ref seenTerm, -1); // the row of a reign may be among them
         follower?.Break($"this instance's log cannot be written: {reason}");
         if (primary is not null && Role == ReplicationRole.Primary && lsn < Volatile.Read(ref reignLsn))
@@ -143,6 +154,7 @@ public sealed partial class ReplicationNode
         if (!present.Attach(feed, asked.Instance, asked.Position.Lsn))
             throw new PeerException(PeerFailure.Refused, $"{options.Name} is no longer the primary of {asked.Name}");
         negotiation.Set();
+        ticker.Stir();
         try
         {
             await feed.RunAsync(cancel).ConfigureAwait(false);
@@ -155,6 +167,7 @@ public sealed partial class ReplicationNode
         {
             present.Detach(feed);
             negotiation.Set();
+            ticker.Stir();
         }
     }
 
@@ -294,31 +307,27 @@ public sealed partial class ReplicationNode
         database.FailUnacknowledged("another instance has become primary");
     }
 
-    /// <summary>One at a time: while a large commit holds the engine, the pool's threads are not to gather behind it.</summary>
-    private void OnTick()
+    /// <summary>Returns the slowest pace of ticks that the node's state allows.</summary>
+    private TimeSpan Tick()
     {
-        Disk.Tick();
-        if (Interlocked.Exchange(ref isTicking, 1) != 0)
-            return;
-        try
-        {
-            LookAround();
-            SetTickPace();
-        }
-        finally
-        {
-            Volatile.Write(ref isTicking, 0);
-        }
+        Announce();
+        LookAround();
+        if (pending is not null || Disk.IsInDoubt)
+            return Ticker.Quick;
+        if (primary is not { } present || Role != ReplicationRole.Primary)
+            return WatchingPace;
+        bool isSettled = !Volatile.Read(ref reignIsLost) && !Volatile.Read(ref handsOver) && !IsCutOff && options.MayAcknowledge();
+        return !isSettled || !present.IsIdle ? Ticker.Quick : present.IsFollowed ? FeedingPace : WatchingPace;
     }
 
-    /// <summary>A primary that nobody follows has no heartbeats to send. Only its disk is still to be watched.</summary>
-    private void SetTickPace()
+    /// <remarks>A cut-off is announced a tick later, so the commits that it fails are answered before their sessions end.</remarks>
+    private void Announce()
     {
-        TimeSpan pace = pending is null && Role == ReplicationRole.Primary && primary is { IsUnwatched: true } ? CalmTick : Tick;
-        if (pace != tickPace)
+        var state = (Role, IsCutOff, database.ForeignCatalogChanges);
+        if (state != announced)
         {
-            tickPace = pace;
-            ticker.Change(pace, pace);
+            announced = state;
+            options.StateChanged?.Invoke();
         }
     }
 

@@ -17,7 +17,10 @@ namespace Picodata.Replication;
 /// </summary>
 public sealed partial class ReplicationNode : IReplicationNode, ILogListener
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50), CalmTick = TimeSpan.FromMilliseconds(250), RetryAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The paces of an idle node: one that sends heartbeats to followers, and one that only watches its disk.</summary>
+    private static readonly TimeSpan FeedingPace = TimeSpan.FromMilliseconds(250), WatchingPace = TimeSpan.FromSeconds(1);
 
     private readonly Lock sync = new();
     private readonly SemaphoreSlim transition = new(1);
@@ -31,8 +34,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     private readonly TaskCompletionSource<CopyNeed> copyNeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource disposing = new();
     private readonly Signal negotiation = new();
-    private readonly ITimer ticker;
-    private TimeSpan tickPace = Tick;
+    private readonly Ticker ticker;
     private readonly Task negotiating;
 
     private volatile PrimaryReign? primary;
@@ -53,7 +55,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     private StrongBox<ReplicaPosition> lastPosition = new();
     private long seenTerm;
     private int isLooking;
-    private int isTicking;
+    private (ReplicationRole Role, bool IsCutOff, long CatalogChanges) announced;
 
     /// <param name="database">Open; stays the host's. From here on it takes no shared writes until a reign makes this instance primary.</param>
     /// <param name="promise">The promise kept in the database's directory.</param>
@@ -67,13 +69,14 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         this.environment = environment;
         Questions = new Questions(environment.Time);
         Disk = new DiskWatch(TryDisk, environment.Time);
+        ticker = new Ticker(Disk.Tick, Tick, environment.Time);
         barred = promise.Term;
         seenTerm = ReadPosition().Term;
         database.RefuseSharedWrites(NotPrimary);
         database.SetCommitGate(database.LogLsn);
         database.SetLogListener(this);
         database.PinLog(() => primary?.NeededAfter);
-        ticker = environment.Time.CreateTimer(_ => OnTick(), null, Tick, Tick);
+        ticker.Start();
         negotiating = Task.Run(NegotiateAsync);
     }
 
@@ -168,6 +171,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         }
         finally
         {
+            ticker.Stir();
             transition.Release();
         }
     }
@@ -208,6 +212,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             throw new PeerException(PeerFailure.Refused, $"{options.Name} is not primary");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, disposing.Token);
         Volatile.Write(ref handsOver, true);
+        ticker.Stir();
         try
         {
             database.RefuseSharedWrites(HandingOver);
@@ -308,7 +313,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             catch (DbException takenBack) when (takenBack.SqlState is SqlStates.DiskFull or SqlStates.IoError)
             {
                 // what was taken back is not applied any more: the next round waits for what is left
-                await environment.Time.WaitAsync(Tick, cancel).ConfigureAwait(false);
+                await environment.Time.WaitAsync(Ticker.Quick, cancel).ConfigureAwait(false);
             }
         }
     }
@@ -381,6 +386,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             if (role != ReplicationRole.Stopped)
                 role = newRole;
         }
+        ticker.Stir();
     }
 
     /// <summary>A promise from before a restart is above all terms there are: only a new election frees this member of it.</summary>

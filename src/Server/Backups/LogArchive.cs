@@ -124,7 +124,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
                 await ArchiveAsync(target, path, cancel);
             }
 
-            await Task.WhenAny(next, Task.Delay(InstanceRows.RoleInterval, here.Time, cancel));
+            await Task.WhenAny(next, Task.Delay(rows.UntilLook(), here.Time, cancel));
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
                 }
             }
 
-            await here.UntilAsync(next, member.IsHome ? InstanceRows.CalmInterval : InstanceRows.RoleInterval, cancel);
+            await here.UntilAsync(next, member.IsHome ? here.Time.UntilTick(InstanceRows.CalmInterval) : rows.UntilLook(), cancel);
         }
     }
 

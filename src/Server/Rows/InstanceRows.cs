@@ -10,10 +10,10 @@ namespace Picodata.Server;
 /// <param name="opened">Told of every database that begins to serve.</param>
 internal sealed class InstanceRows(InstanceContext here, Membership member, SqlInRole sql, Action<Database> opened)
 {
-    /// <summary>A role may change without a word of the catalog (a fence, a failed disk): who follows it looks this often besides.</summary>
+    /// <summary>The pause before a loop tries again what its role requires.</summary>
     public static readonly TimeSpan RoleInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Takes the place of <see cref="RoleInterval"/> for who expects no such change.</summary>
+    /// <summary>The longest pause of a loop that only waits for <see cref="InstanceContext.Changes"/>.</summary>
     public static readonly TimeSpan CalmInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan CopyPause = TimeSpan.FromMilliseconds(200), LongestCopyPause = TimeSpan.FromSeconds(10);
@@ -42,6 +42,9 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
     /// <summary>The way between instances is long, and narrow then: what goes there is compressed. Within a data centre that costs more than it saves.</summary>
     private bool IsFar => member.Timings.RoundTrip > TimeSpan.Zero;
 
+    /// <summary>The pause of a loop that has work only on a primary. <see cref="InstanceContext.Changes"/> reports a promotion.</summary>
+    public TimeSpan UntilLook() => data is { Node.Role: ReplicationRole.Primary } ? RoleInterval : here.Time.UntilTick(CalmInterval);
+
     public AppliedCatalog AppliedIn(Database database) => new(database, here.Loggers.CreateLogger("Catalog"));
 
     /// <summary>The data path begins over an open database.</summary>
@@ -62,6 +65,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             IsAsync = tier.IsAsync,
             MayAcknowledge = () => gate.HasLease,
             Compress = IsFar,
+            StateChanged = here.Changes.Beat,
         };
         var environment = new ReplicationEnvironment { Log = here.Loggers.CreateLogger("Replication") };
         var authority = new CatalogReignAuthority(row.ReplicasetName, member.Catalog, here.Chance);

@@ -54,8 +54,9 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
                 sql.Refresh();
             }
 
-            // nobody fences the only instance of a cluster
-            await here.UntilAsync(next, sql.IsOpen && member.Model.Instances.Count == 1 ? InstanceRows.CalmInterval : InstanceRows.RoleInterval, cancel);
+            // Without an engine, the next look tries again to open one.
+            TimeSpan pause = sql.IsOpen || sql.IsStandby ? here.Time.UntilTick(InstanceRows.CalmInterval) : InstanceRows.RoleInterval;
+            await here.UntilAsync(next, pause, cancel);
         }
     }
 
