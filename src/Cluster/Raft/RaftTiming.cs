@@ -13,8 +13,11 @@ public sealed record RaftTiming(TimeSpan ElectionMin, TimeSpan ElectionMax, Time
     /// <summary>Opening a stream to a voter, which goes on when one try of the library has ended.</summary>
     public TimeSpan Opening { get; init; } = Connect;
 
-    /// <summary>The leader gives a sign of life so often: four times in the shortest election timeout.</summary>
-    public TimeSpan Heartbeat { get; init; } = ElectionMin / 4;
+    /// <summary>
+    /// The leader gives a sign of life when it has begun no round for so long. It is a little longer than the interval of primaries'
+    /// heartbeats, so that the rounds for their leases are the only ones.
+    /// </summary>
+    public TimeSpan Heartbeat { get; init; } = ElectionMin * 0.3;
 
     /// <summary>Another leader half a second after the death of one, on machines that are not overloaded.</summary>
     public static readonly RaftTiming Default = FromMilliseconds(200, 400, 150, 100) with { Opening = TimeSpan.FromMilliseconds(400) };

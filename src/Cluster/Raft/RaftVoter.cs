@@ -17,10 +17,7 @@ internal sealed record RaftVoterOptions(string Directory, RaftEndPoint Self, boo
 {
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
-    /// <summary>
-    /// Set for a voter that knows of no other. The library's period is fixed for a voter's life, so it gets the longest one.
-    /// The signs of life that later members need are timed by this.
-    /// </summary>
+    /// <summary>Set for a voter that knows of no other: the clock of its <see cref="SignsOfLife"/>.</summary>
     public TimeProvider? TimeWhenAlone { get; init; }
 
     public SnapshotRule Snapshots { get; init; } = new();
@@ -51,16 +48,13 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// <summary>The log's files are as long; a power of two, or most of each is wasted.</summary>
     public const int ChunkBytes = 1 << 20;
 
-    /// <summary>As a share of the shortest election timeout.</summary>
-    private const double LongestPeriod = 0.999;
-
     private readonly RaftVoterOptions options;
     private readonly MembershipStorage membership;
     private readonly RaftStateMachine machine;
     private readonly GuardedLog log;
     private readonly RaftCluster cluster;
     private readonly TaskCompletionSource<Exception> failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ITimer? signsOfLife;
+    private readonly SignsOfLife? signsOfLife;
     private int pushing;
     private int isDisposed;
 
@@ -72,14 +66,18 @@ internal sealed class RaftVoter : IAsyncDisposable
         this.log = log;
         Transport = transport;
         var watched = new RaftLogging(logging, cause => failure.TrySetResult(cause));
-        cluster = new RaftCluster(Configure(options, membership, transport, watched)) { AuditTrail = log };
+        RaftCluster.CustomTransportConfiguration configuration = Configure(options, membership, transport, watched);
+        if (options.TimeWhenAlone is not null)
+            SignsOfLife.TakeOver(configuration);
+        cluster = new RaftCluster(configuration) { AuditTrail = log };
         if (options.TimeWhenAlone is { } time)
         {
-            signsOfLife = time.CreateTimer(_ => GiveSignOfLife(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            signsOfLife = new SignsOfLife(options.Timing.Heartbeat, () => IsElected, PushCommit, time);
+            cluster.LeaderChanged += (_, _) => signsOfLife.Restart();
             cluster.MemberAdded += (_, added) =>
             {
                 if (!options.Self.Equals(added.Member.EndPoint))
-                    signsOfLife.Change(TimeSpan.Zero, options.Timing.Heartbeat);
+                    signsOfLife.ExpectFollowers();
             };
         }
     }
@@ -95,6 +93,8 @@ internal sealed class RaftVoter : IAsyncDisposable
     public Task<Exception> Failure => failure.Task;
 
     public bool IsLeader => !cluster.LeadershipToken.IsCancellationRequested;
+
+    private bool IsElected => Volatile.Read(ref isDisposed) == 0 && cluster.Leader is { IsRemote: false };
 
     public long Term => cluster.AuditTrail.Term;
 
@@ -185,6 +185,7 @@ internal sealed class RaftVoter : IAsyncDisposable
             return false;
         try
         {
+            signsOfLife?.Restart();
             await cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, cancel).ConfigureAwait(false);
             return !reign.IsCancellationRequested;
         }
@@ -202,6 +203,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     {
         // the rounds in which it catches up are few: none is to be lost for the opening of a stream over a long way
         await Transport.ReachAsync(member, cancel).ConfigureAwait(false);
+        signsOfLife?.ExpectFollowers();
         return await cluster.AddMemberAsync(member, cancel).ConfigureAwait(false);
     }
 
@@ -306,7 +308,7 @@ internal sealed class RaftVoter : IAsyncDisposable
             ColdStart = options.IsFounder,
             LowerElectionTimeout = (int)options.Timing.ElectionMin.TotalMilliseconds,
             UpperElectionTimeout = (int)options.Timing.ElectionMax.TotalMilliseconds,
-            HeartbeatThreshold = options.TimeWhenAlone is null ? options.Timing.Heartbeat / options.Timing.ElectionMin : LongestPeriod,
+            HeartbeatThreshold = options.Timing.Heartbeat / options.Timing.ElectionMin,
             RequestTimeout = options.Timing.Request,
             ConnectTimeout = options.Timing.Connect,
             AggressiveLeaderStickiness = true,
@@ -332,12 +334,6 @@ internal sealed class RaftVoter : IAsyncDisposable
         {
             // The voter was stopped meanwhile.
         }
-    }
-
-    private void GiveSignOfLife()
-    {
-        if (Volatile.Read(ref isDisposed) == 0 && IsLeader)
-            PushCommit();
     }
 
     private async Task WatchAsync()
