@@ -35,7 +35,10 @@ public sealed record ClusterTimings
     /// silent. What changes with it (its role, its reign) is told at once.
     /// </summary>
     public TimeSpan IntervalOfReplicas(int instances) =>
-        TimeSpan.FromTicks(Math.Clamp(HeartbeatInterval.Ticks * instances / 100, HeartbeatInterval.Ticks, Math.Max(HeartbeatInterval.Ticks, FailoverLimit.Ticks / 4)));
+        TimeSpan.FromTicks(Math.Clamp(HeartbeatInterval.Ticks * instances / 100, HeartbeatInterval.Ticks, CalmInterval.Ticks));
+
+    /// <summary>The heartbeat interval of an instance that is no primary, while its report and the catalog stay the same.</summary>
+    public TimeSpan CalmInterval => TimeSpan.FromTicks(Math.Max(HeartbeatInterval.Ticks, FailoverLimit.Ticks / 4));
 
     /// <summary>
     /// A lease ends this long after the beginning of the leader's round to a majority. Shorter: failover is quicker, and a primary that was kept from

@@ -110,34 +110,48 @@ public sealed class HeartbeatClient(
 
     private async Task SendAsync(HeartbeatFrames frames, string leader, Task listening, CancellationToken cancel)
     {
-        while (!listening.IsCompleted && catalog.LeaderAddress == leader)
+        HeartbeatReport? sent = null;
+        Task newer = Task.CompletedTask;
+        for (long index = catalog.Image.Index; !listening.IsCompleted && catalog.LeaderAddress == leader; index = catalog.Image.Index)
         {
-            Volatile.Write(ref nudged, new TaskCompletionSource());
+            Task nudge = ExpectNudge();
             TimeSpan interval = timings.HeartbeatInterval;
+            bool isCalm = false;
             if (TryBegin(leader))
             {
-                HeartbeatReport present = report() with { Number = number };
-                await frames.WriteAsync(present.Write, cancel);
-                interval = IntervalBehind(present);
+                HeartbeatReport present = report();
+                await frames.WriteAsync((present with { Number = number }).Write, cancel);
+                (interval, TimeSpan calm) = IntervalsAfter(present);
+                isCalm = present == sent && calm > interval;
+                (interval, sent) = (isCalm ? calm : interval, present);
             }
 
-            await PauseAsync(interval, listening, cancel);
+            // Every new leader changes the catalog. So a calm instance finds it as soon as the others do, also when the old one hangs.
+            newer = isCalm && newer.IsCompleted ? catalog.WaitBeyondAsync(index, cancel).AsTask() : newer;
+            await PauseAsync(interval, isCalm ? [nudge, listening, newer] : [nudge, listening], cancel);
         }
 
         await (listening.IsCompleted ? listening : Task.CompletedTask);
     }
 
-    private TimeSpan IntervalBehind(HeartbeatReport present)
+    private Task ExpectNudge()
+    {
+        var next = new TaskCompletionSource();
+        Volatile.Write(ref nudged, next);
+        return next.Task;
+    }
+
+    /// <summary>The interval after a report that has changed, and after one that has not.</summary>
+    private (TimeSpan Busy, TimeSpan Calm) IntervalsAfter(HeartbeatReport present)
     {
         ClusterModel model = ClusterModel.From(catalog.Image);
         if (present.Role != ReplicationRole.Primary)
         {
-            return timings.IntervalOfReplicas(model.Instances.Count);
+            return (timings.IntervalOfReplicas(model.Instances.Count), timings.CalmInterval);
         }
 
-        // the only instance of a cluster needs the first lease of its term, and no other
-        bool needsNoLease = model.Instances.Count == 1 && model.Reigns.Values.Any(reign => reign.Term == present.LeaseTerm);
-        return needsNoLease ? timings.FailoverLimit / 2 : timings.HeartbeatInterval;
+        TimeSpan interval = HeartbeatDesk.NeedsNoLease(model, present) ? timings.FailoverLimit / 2 : timings.HeartbeatInterval;
+        return (interval, interval);
     }
 
     /// <summary>Takes the time of the next heartbeat, from which its lease counts: before anything is sent. False: too many are not answered yet.</summary>
@@ -161,10 +175,15 @@ public sealed class HeartbeatClient(
         }
     }
 
-    private async Task PauseAsync(TimeSpan interval, Task listening, CancellationToken cancel)
+    private async Task PauseAsync(TimeSpan interval, Task[] reasons, CancellationToken cancel)
     {
-        await time.PauseAsync(interval, Volatile.Read(ref nudged).Task, listening);
-        await Task.Yield();
+        await time.PauseAsync(time.UntilTick(interval), reasons);
+        if (reasons.Any(reason => reason.IsCompleted))
+        {
+            // The thread that ended the pause has other work. A timer's thread has none.
+            await Task.Yield();
+        }
+
         cancel.ThrowIfCancellationRequested();
     }
 

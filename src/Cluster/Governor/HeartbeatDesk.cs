@@ -131,7 +131,7 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
     private async ValueTask<HeartbeatAnswer> AnswerAsync(HeartbeatReport report, CancellationToken cancel)
     {
         CatalogImage image = catalog.Image;
-        if (PrimaryOf(ClusterModel.From(image), report) is null)
+        if (PrimaryOf(ClusterModel.From(image), report) is null || NeedsNoLease(ClusterModel.From(image), report))
         {
             return new HeartbeatAnswer(report.Number, image.Index, IsSuperseded(ClusterModel.From(image), report), 0, default);
         }
@@ -147,6 +147,10 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
         LeaseAnswer lease = reign is null ? default : ledger.Grant(reign.Replicaset, reign.Term, isProved: report.LeaseTerm == reign.Term || reign.Epoch == 1, start);
         return new HeartbeatAnswer(report.Number, proven.Index, IsSuperseded(model, report), reign?.Term ?? 0, lease);
     }
+
+    /// <summary>The only instance of a cluster needs the first lease of its term, and no other (C11).</summary>
+    internal static bool NeedsNoLease(ClusterModel model, HeartbeatReport report) =>
+        model.Instances.Count == 1 && model.Reigns.Values.Any(reign => reign.Term == report.LeaseTerm);
 
     /// <summary>The reign under which the reporting process is primary, and knows it, or null.</summary>
     private static ReignRow? PrimaryOf(ClusterModel model, HeartbeatReport report) =>
@@ -220,13 +224,13 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
 internal sealed class RoundSharing(ICatalog catalog, TimeSpan limitOfOne, TimeProvider time)
 {
     private readonly Lock gate = new();
-    private List<TaskCompletionSource<(long, CatalogImage?)>> waiting = [];
+    private List<TaskCompletionSource<(long, CatalogImage?, bool)>> waiting = [];
     private bool isRunning;
 
     /// <summary>The timestamp before the round began, and the image that it proved; no image when the round failed.</summary>
     public async Task<(long Start, CatalogImage? Image)> JoinAsync(CancellationToken cancel)
     {
-        var mine = new TaskCompletionSource<(long, CatalogImage?)>();
+        var mine = new TaskCompletionSource<(long, CatalogImage?, bool)>();
         bool begin;
         lock (gate)
         {
@@ -240,17 +244,21 @@ internal sealed class RoundSharing(ICatalog catalog, TimeSpan limitOfOne, TimePr
             _ = RunAsync();
         }
 
-        (long, CatalogImage?) round = await mine.Task.WaitAsync(cancel);
-        // the others of the party must not wait for what this one does next
-        await Task.Yield();
-        return round;
+        (long start, CatalogImage? image, bool isShared) = await mine.Task.WaitAsync(cancel);
+        if (isShared)
+        {
+            // the others of the party must not wait for what this one does next
+            await Task.Yield();
+        }
+
+        return (start, image);
     }
 
     private async Task RunAsync()
     {
         while (true)
         {
-            List<TaskCompletionSource<(long, CatalogImage?)>> party;
+            List<TaskCompletionSource<(long, CatalogImage?, bool)>> party;
             lock (gate)
             {
                 if (waiting.Count == 0)
@@ -277,7 +285,7 @@ internal sealed class RoundSharing(ICatalog catalog, TimeSpan limitOfOne, TimePr
 
             foreach (var one in party)
             {
-                one.TrySetResult((start, image));
+                one.TrySetResult((start, image, party.Count > 1));
             }
         }
     }

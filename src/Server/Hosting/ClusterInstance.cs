@@ -417,6 +417,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         }
         finally
         {
+            member.Heartbeats.Nudge();
             here.Changes.Beat();
         }
     }

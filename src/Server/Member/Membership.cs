@@ -139,7 +139,11 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
 
         ledger = new LeaseLedger(Timings, here.Time);
         desk = new HeartbeatDesk(catalog, ledger, here.Time);
-        heartbeats = new HeartbeatClient(catalog, here.Network, report, Lease, Timings, here.Time, here.Chance, here.Log) { LeaseBegan = leaseBegan };
+        var network = new ShortcutNetwork(here.Network, here.Config.IprotoAdvertise, here.Services, here.Ending);
+        heartbeats = new HeartbeatClient(catalog, network, report, Lease, Timings, here.Time, here.Chance, here.Log)
+        {
+            LeaseBegan = leaseBegan,
+        };
     }
 
     /// <summary>The leader gives this process its incarnation; from then on it is Online.</summary>

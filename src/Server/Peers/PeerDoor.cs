@@ -218,8 +218,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         {
             (string service, ReadOnlyMemory<byte> opening) = OpeningOf(request.Arguments);
 
-            // acknowledgements; statements that leave the thread unless they are brief
-            socket.Bytes.ReadsBriefly = service is StreamServices.Replication or StreamServices.Direct || (staysPolled && socket.IsPolled);
+            socket.Bytes.ReadsBriefly = StreamServices.ReadsBriefly(service) || (staysPolled && socket.IsPolled);
             var guarded = new OpenedStream(stream, Iproto.Frame(Iproto.Ok, request.Sync, body => WriteData(body, null)));
             try
             {

@@ -1,3 +1,4 @@
+using Picodata.Cluster;
 using Picodata.Sharding;
 
 namespace Picodata.Server;
@@ -16,4 +17,11 @@ internal static class StreamServices
 
     /// <summary>True for the services that clients' statements wait for. The threads that poll clients' sockets read them too.</summary>
     public static bool IsPolled(string service) => service is Direct or Session or SequenceWire.Service;
+
+    /// <summary>
+    /// True for the services that may stay on the thread that received a message: acknowledgements, heartbeats, Raft's messages, and
+    /// statements, which leave the thread unless they are brief.
+    /// </summary>
+    public static bool ReadsBriefly(string service) =>
+        service is Replication or Direct or HeartbeatDesk.Service || ReplicatedCatalog.Services.Contains(service);
 }
