@@ -18,9 +18,9 @@ public sealed class ShortcutNetworkTests
         services.AddService("echo", async (_, served, cancel) =>
         {
             byte[] one = new byte[1];
-            while (await served.ReadAsync(one, cancel).ConfigureAwait(false) > 0)
+            while (await served.ReadAsync(one, cancel) > 0)
             {
-                await served.WriteAsync(one, cancel).ConfigureAwait(false);
+                await served.WriteAsync(one, cancel);
             }
 
             hasEnded = true;
