@@ -270,7 +270,7 @@ internal sealed class SessionTransaction(
             BeginStatement();
         }
 
-        changes.Own = engine.Load(Storage!);
+        changes.Own = engine.Load(Storage!, changes.Latest);
         if (begins)
         {
             EndStatement();
@@ -293,7 +293,7 @@ internal sealed class SessionTransaction(
     public CatalogState Reload()
     {
         changes.HasDdl = true;
-        return path.See(changes.Own = engine.Load(Storage!));
+        return path.See(changes.Own = engine.Load(Storage!, changes.Latest));
     }
 
     /// <summary>What the open statement has done to the catalog is taken back.</summary>

@@ -169,7 +169,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     internal void CatalogChanged() => committed.MarkChanged();
 
     /// <inheritdoc cref="CommittedCatalog.Load"/>
-    internal CatalogState Load(Transaction transaction) => committed.Load(transaction);
+    internal CatalogState Load(Transaction transaction, CatalogState? former = null) => committed.Load(transaction, former);
 
     // ---- sessions
 

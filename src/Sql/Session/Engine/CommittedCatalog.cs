@@ -37,9 +37,9 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
     public void MarkChanged() => Interlocked.Increment(ref changes);
 
     /// <summary>The catalog as a transaction sees it, with its own changes.</summary>
-    public CatalogState Load(Transaction transaction) =>
-        CatalogLoader.Load(
-            transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), Volatile.Read(ref state), SystemCatalog.Additions);
+    /// <param name="former">The transaction's previous one, whose unchanged objects are kept. Null for the committed one.</param>
+    public CatalogState Load(Transaction transaction, CatalogState? former = null) => CatalogLoader.Load(
+        transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), former ?? Volatile.Read(ref state), SystemCatalog.Additions);
 
     /// <summary>A session announces its commit only after its locks are free.</summary>
     private CatalogState NewestSince(long lsn) => State is var current && current.Lsn >= lsn ? current : Reload();

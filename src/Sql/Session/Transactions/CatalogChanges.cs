@@ -6,7 +6,10 @@ namespace Picodata.Sql;
 internal sealed class CatalogChanges
 {
     /// <summary>The catalog as the transaction has loaded it for itself; null when it must be loaded again.</summary>
-    public CatalogState? Own { get; set; }
+    public CatalogState? Own { get; set => (field, Latest) = (value, value ?? Latest); }
+
+    /// <summary>The last value of <see cref="Own"/> that was not null. It may be outdated.</summary>
+    public CatalogState? Latest { get; private set; }
 
     /// <summary>The events that the audit log gets at commit.</summary>
     public List<AuditEvent> Audited { get; } = [];
@@ -40,5 +43,6 @@ internal sealed class CatalogChanges
     {
         Audited.Clear();
         (Own, HasDdl, HasSharedDdl, HasUserChanges, HasChangedParameters, HasRestorePoint) = (null, false, false, false, false, false);
+        Latest = null;
     }
 }
