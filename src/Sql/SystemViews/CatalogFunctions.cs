@@ -140,11 +140,8 @@ internal static class CatalogFunctions
     private static void Sizes()
     {
         SqlType c = SqlType.RegClass;
-        foreach (string name in (string[])["pg_table_size", "pg_total_relation_size"])
-        {
-            AddOverloads(name, I, [[c]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
-        }
-
+        AddOverloads("pg_table_size", I, [[c]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
+        AddOverloads("pg_total_relation_size", I, [[c]], (arguments, context) => RelationSize.Total(context.System(), arguments.Oid(0)));
         AddOverloads("pg_relation_size", I, [[c], [c, T]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
         AddOverloads("pg_indexes_size", I, [[c]], (arguments, context) => RelationSize.OfIndexes(context.System(), arguments.Oid(0)));
         AddOverloads("pg_tablespace_size", I, [[N], [O]], (_, context) => RelationSize.OfAll(context.System()));

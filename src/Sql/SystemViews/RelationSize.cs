@@ -26,6 +26,10 @@ internal static class RelationSize
         ? Datum.Int(ClientView.IndexesOf(table).Sum(index => OfIndex(session, table, index)))
         : Datum.Null;
 
+    /// <summary>A relation with its indexes.</summary>
+    public static Datum Total(ISystemAccess session, uint oid) =>
+        OfIndexes(session, oid) is { IsNull: false } indexes ? Datum.Int(Of(session, oid).AsInt + indexes.AsInt) : Of(session, oid);
+
     /// <summary>All tables together.</summary>
     public static Datum OfAll(ISystemAccess session) =>
         Datum.Int(session.Catalog.AllRelations.OfType<TableDef>().Sum(table => OfTable(session, table)));
@@ -44,7 +48,7 @@ internal static class RelationSize
     private static long OfIndex(ISystemAccess session, TableDef table, TableIndex index) =>
         !index.IsBuilt ? SearchKey.Of(table, index).Sum(key => session.SearchIndexes?.SizeOf(table.SpaceId, key.Identity) ?? 0)
         : index.IsPrimary ? 0
-        : 16 * Math.Max(session.EstimateRows(table), 0);
+        : (long)(16 * Math.Max(session.EstimateRows(table), 0) * (session.Transaction?.CoverageOf(index.Storage) ?? 1));
 
     private static double AverageTuple(ISystemAccess session, TableDef table)
     {

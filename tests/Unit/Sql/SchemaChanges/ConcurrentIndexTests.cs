@@ -149,6 +149,8 @@ public sealed class ConcurrentIndexTests
         await client.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 1000) i");
         await client.RunAsync("create unique index on t (v) where k <= 10");
         Assert.Equal(10, RowsByIndex(bench.Database).Count);
+        Assert.Equal(
+            "(160,160)", await client.RunAsync("select pg_relation_size('t_v_idx'), pg_total_relation_size('t') - pg_table_size('t')"));
 
         await client.RunAsync("update t set k = k + 5000 where k < 4; update t set k = 0 where k = 500; insert into t values (2000, 5)");
         Assert.Equal(8, RowsByIndex(bench.Database).Count);
