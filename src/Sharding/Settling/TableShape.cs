@@ -21,7 +21,7 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
             return null;
         }
 
-        (string Type, bool IsComputed)[] fields = [.. space.Format.Select(Describe)];
+        (string Type, bool IsComputed)[] fields = [.. space.Format.Select((field, place) => Describe(field, IsKeyField(space, place)))];
         return new TableShape(
             [.. fields.Select(field => field.Type)], [.. Enumerable.Range(0, fields.Length).Where(at => fields[at].IsComputed)],
             [.. primary.Parts.Select(part => part.Field)], TruncationsOf(image, spaceId));
@@ -50,9 +50,15 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         : Computed.Any(field => field >= earlier.Types.Count) ? "a column with a default or a computed value was added"
         : null;
 
-    private static (string Type, bool IsComputed) Describe(FieldDef field)
+    /// <summary>True for a field that holds an expression or the predicate of an index.</summary>
+    private static bool IsKeyField(SpaceDef space, int field) =>
+        space.Format[field].Name.StartsWith(ComputedKeys.FieldPrefix, StringComparison.Ordinal)
+        && space.Indexes.Any(index => index.Parts.Any(part => part.Field == field));
+
+    private static (string Type, bool IsComputed) Describe(FieldDef field, bool isKey)
     {
-        (string type, bool isComputed) = ($"{field.Type}", !field.IsNullable);
+        // Rows that rely on a missing value do not fit a field that has lost it.
+        (string type, bool isComputed) = ($"{field.Type}{(field.Missing is null ? "" : " missing")}", isKey || !field.IsNullable);
         var reader = new MsgPackReader(field.Extra.Span);
         for (int count = field.Extra.IsEmpty ? 0 : reader.ReadMapHead(); count > 0; count--)
         {

@@ -24,9 +24,11 @@ public static class CatalogLocks
             return null;
         }
 
-        // The database comes first: its holder may still need the whole catalog, and must not wait for its own waiters.
-        return (database is { } oid ? Lock(transaction, KeyOf(oid), RowLockMode.Update) : null)
-            ?? (held == RowLockMode.None ? PassQueue(transaction) ?? Lock(transaction, Whole, RowLockMode.Share) : null);
+        // A waiter holds nothing that the holder of its database may still need. Once it has the database, it does not queue again.
+        bool isFirst = held == RowLockMode.None;
+        return (isFirst && (database is not { } own || ModeOf(transaction, KeyOf(own)) == RowLockMode.None) ? PassQueue(transaction) : null)
+            ?? (database is { } oid ? Lock(transaction, KeyOf(oid), RowLockMode.Update) : null)
+            ?? (isFirst ? Lock(transaction, Whole, RowLockMode.Share) : null);
     }
 
     /// <summary>True when no other transaction can change the database's definitions.</summary>

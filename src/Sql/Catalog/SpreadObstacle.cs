@@ -76,7 +76,8 @@ public sealed class SpreadObstacle
             return new SpreadObstacle(table, Cause.Unlogged);
         }
 
-        if (table.PrimaryIndex is null || table.Columns.Any(column => column.IsForeign) || table.Indexes.Any(index => !index.IsUsable))
+        if (table.PrimaryIndex is null || table.Columns.Any(column => column.IsForeign)
+            || table.Indexes.Any(index => index is { IsUsable: false, Options.IsInvalid: false }))
         {
             return new SpreadObstacle(table, Cause.ForeignFormat);
         }

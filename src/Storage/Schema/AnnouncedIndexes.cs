@@ -15,6 +15,9 @@ public sealed class AnnouncedIndexes
     /// <summary>The primary withdraws a draft at the end of its statement. The commit with the index follows within this time.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    /// <summary>A draft ends by itself if its primary could not write the withdrawal.</summary>
+    private static readonly TimeSpan LongestLife = TimeSpan.FromHours(1);
+
     private readonly Engine engine;
     private readonly BackgroundWork work;
     private readonly TimeProvider time;
@@ -42,7 +45,7 @@ public sealed class AnnouncedIndexes
         }
         catch (DbException) when (!isWanted)
         {
-            // This primary cannot write any more. The first row of the next one ends all drafts.
+            // The drafts end with this primary's term, or after their longest life.
         }
     }
 
@@ -76,7 +79,7 @@ public sealed class AnnouncedIndexes
     {
         if (isWanted)
         {
-            var stop = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+            var stop = new CancellationTokenSource(LongestLife, time);
             followed.Add((indexRow, stop));
             _ = work.Run(token => Follow(indexRow, token), stop.Token);
         }

@@ -52,10 +52,9 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         bool nullsAreEqual = statement.Clauses is { NullsAreEqual: true };
         BuildDraft(SpaceRows.Index(
             table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
-        context.LockCatalog();
         CatchUp(context);
         firstLock.Take(context, table.SpaceId, definition.IsComputed ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
-        if (!definition.IsComputed)
+        if (!definition.IsComputed || context.IsSpread(table))
         {
             IndexDdl.Create(context, statement);
             return;
@@ -108,7 +107,6 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         }
 
         isFilled = true;
-        context.LockCatalog();
         lastLock.Take(context, table.SpaceId, TableLockMode.Exclusive);
         if (hasMoved || context.IsSpread(table))
         {

@@ -13,7 +13,7 @@ internal sealed class PatientLock
     /// <summary>It doubles after each failure, so that the request succeeds at last among longer transactions.</summary>
     private TimeSpan patience = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Returns when the lock is held, and throws <see cref="LockWaitException"/> otherwise.</summary>
+    /// <summary>Returns when the table and the catalog are locked, and throws <see cref="LockWaitException"/> otherwise.</summary>
     public void Take(DdlContext context, uint spaceId, TableLockMode mode)
     {
         if (!hasWaitedForHolders && context.Transaction.WaitForHolders(spaceId, mode) is { } holders)
@@ -22,6 +22,8 @@ internal sealed class PatientLock
             throw new LockWaitException(holders);
         }
 
+        // The catalog's lock comes after that wait, so that other DDL goes on meanwhile.
+        context.LockCatalog();
         hasWaitedForHolders = false;
         if (context.Transaction.LockTable(spaceId, mode).Wait is { } wait)
         {

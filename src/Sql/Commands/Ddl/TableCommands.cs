@@ -90,7 +90,6 @@ internal sealed class TableCommands(
         var patient = new PatientLock();
         return ddl.RunAsync(drop, context =>
         {
-            context.LockCatalog();
             if (drop.Names is [var name] && context.Catalog.FindIndex(name.Schema, name.Name) is var (table, _))
             {
                 context.Gate.Require(AccessCommand.DropIndex, table);

@@ -59,7 +59,7 @@ internal static class DefaultPrivilegeDdl
     {
         context.Reload();
         bool hasChanged = false;
-        foreach ((string type, uint schema, AccessObject made) in MadeSince(before, context.Catalog).ToArray())
+        foreach ((string type, uint schema, AccessObject made) in MadeSince(before, context.Catalog).Where(one => IsOwn(one.Schema)))
         {
             foreach (PrivilegeEntry entry in context.State.Users.Defaults.Where(
                 entry => entry.ObjectType == type && DefaultPrivileges.OwnerOf(entry) == made.Owner)
@@ -72,6 +72,10 @@ internal static class DefaultPrivilegeDdl
         }
 
         return hasChanged;
+
+        // Other sessions may have created temporary tables meanwhile, and anything if the statement has not locked the database.
+        bool IsOwn(uint schema) => schema == context.OwnSchema?.Oid
+            || (CatalogLocks.Holds(context.Transaction, before.Database.Oid) && context.Catalog.FindSchema(schema)?.IsTemporary != true);
     }
 
     /// <summary>Removes what was said of a schema or a database that is dropped.</summary>

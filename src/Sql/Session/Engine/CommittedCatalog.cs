@@ -25,6 +25,9 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
         }
     }
 
+    /// <summary>The catalog that was loaded last. It may be outdated, but reading it cannot fail.</summary>
+    public CatalogState Loaded => Volatile.Read(ref state);
+
     public CatalogWriters Writers => LazyInitializer.EnsureInitialized(ref field, () => new CatalogWriters(database, NewestSince));
 
     public IReadOnlyList<TableTier> Tiers =>
@@ -39,7 +42,7 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
     /// <summary>The catalog as a transaction sees it, with its own changes.</summary>
     /// <param name="former">The transaction's previous one, whose unchanged objects are kept. Null for the committed one.</param>
     public CatalogState Load(Transaction transaction, CatalogState? former = null) => CatalogLoader.Load(
-        transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), former ?? Volatile.Read(ref state), SystemCatalog.Additions);
+        transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), former ?? Loaded, SystemCatalog.Additions);
 
     /// <summary>A session announces its commit only after its locks are free.</summary>
     private CatalogState NewestSince(long lsn) => State is var current && current.Lsn >= lsn ? current : Reload();

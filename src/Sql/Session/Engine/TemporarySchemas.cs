@@ -73,7 +73,7 @@ internal sealed class TemporarySchemas(
     }
 
     /// <summary>
-    /// Drops all waiting schemas in one transaction, which waits only once for the catalog. New temporary tables wait for it too.
+    /// Drops the waiting schemas of one database in each transaction. So it holds no lock while it waits for another database.
     /// </summary>
     private async Task DropAbandonedAsync(TaskCompletionSource done)
     {
@@ -119,11 +119,14 @@ internal sealed class TemporarySchemas(
 
     private uint[] TakeAbandoned(uint[] finished)
     {
+        uint[] all;
         lock (dropping)
         {
             abandoned.ExceptWith(finished);
-            return [.. abandoned];
+            all = [.. abandoned];
         }
+
+        return all.GroupBy(schema => committed.Loaded.Catalog.FindSchema(schema)?.Database).FirstOrDefault()?.ToArray() ?? [];
     }
 
     /// <summary>False when the drop has met a deadlock and must be tried again.</summary>

@@ -114,7 +114,7 @@ public sealed class ConcurrentDdlTests
         await using Sessions s = await Sessions.OpenAsync(1);
         await s.A.RunAsync("begin; create temp table one (k int)");
         Task<string> whole = await s.BlockAsync(s.B, "create database other");
-        Task<string> later = await s.BlockAsync(s.C, "create temp table two (k int)");
+        Task<string> later = await s.BlockAsync(s.C, "create table two (k int)");
         await s.A.RunAsync("create table three (k int); commit");
 
         await Task.WhenAll(whole, later);

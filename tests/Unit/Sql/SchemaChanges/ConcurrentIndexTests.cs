@@ -6,6 +6,7 @@ using Picodata.Storage;
 using Picodata.Storage.Log;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
 using Picodata.Unit.Sql.Transactions;
 using Xunit;
 
@@ -24,7 +25,7 @@ public sealed class ConcurrentIndexTests
 
         await s.C.RunAsync("set lock_timeout = 1; insert into t values (10, 0, 200); delete from t where k = 2");
         await s.C.RunAsync("update t set w = 2 where k = 3");
-        await s.A.RunAsync("commit");
+        await s.A.RunAsync("create table other (k int); commit");
         await build;
 
         Assert.Empty(s.B.Notices);
@@ -139,6 +140,21 @@ public sealed class ConcurrentIndexTests
         await s.A.RunAsync("delete from t where k = 9; reindex index tw");
         Assert.Equal("(true)", await s.A.RunAsync(isValid));
         await Sessions.FailsAsync(s.A, "insert into t values (20, 0, 10)", SqlStates.UniqueViolation);
+    }
+
+    [Fact]
+    public async Task A_table_with_an_invalid_index_is_spread_and_read_whole()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 100) i");
+        await Sessions.FailsAsync(client, "create index concurrently tv on t ((1000 / (v - 50)))", SqlStates.DivisionByZero);
+        await places.SpreadAsync();
+
+        Assert.NotEqual(0, places.RowsElsewhere);
+        await client.RunAsync("delete from t where v = 50");
+        await client.RunAsync("reindex index tv");
+        Assert.Equal("(99)", await client.RunAsync("select count(*) from t indexed by tv where 1000 / (v - 50) > -5000"));
     }
 
     [Fact]
