@@ -56,6 +56,15 @@ public sealed class ExclusionTests
     }
 
     [Fact]
+    public async Task Queries_search_the_ranges_of_the_constraint()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("create table t (room int, a int, b int, exclude using gist (int4range(a, b) with &&, room with =))");
+        string plan = await server.RunAsync("explain (costs off) select room from t where int4range(a, b) @> 15");
+        Assert.Contains("Index Lookup: t_int4range_room_excl", plan, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_table_outside_the_home_tier_cannot_have_the_constraint()
     {
         const string exclude = "exclude using gist (id with =, r with &&)", columns = "id int primary key, r int4range";
