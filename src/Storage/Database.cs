@@ -29,6 +29,7 @@ public sealed partial class Database : IAsyncDisposable
     private readonly FileRemoval removal;
     private readonly BackgroundWork background = new();
     private readonly Lock reconfiguring = new();
+    private readonly (Guid Instance, Guid Replicaset) uuids;
     private volatile StorageOptions options;
     private volatile IAnswerGate? answers;
     private int disposed;
@@ -40,11 +41,10 @@ public sealed partial class Database : IAsyncDisposable
         this.directoryLock = directoryLock;
         Engine = engine;
         Recovery = report;
-        InstanceUuid = state.Instance;
         int replicaId;
         using (ReadView view = engine.OpenReadView())
         {
-            ReplicasetUuid = StateRows.ReplicasetUuid(view);
+            uuids = (state.Instance, StateRows.ReplicasetUuid(view));
             replicaId = StateRows.ReplicaId(view, state.Instance) ?? 1;
         }
         removal = new FileRemoval(environment, () => this.options);
@@ -67,10 +67,10 @@ public sealed partial class Database : IAsyncDisposable
     public AnnouncedIndexes AnnouncedIndexes { get; }
 
     /// <summary>UUID of this instance, as in the files' headers and <c>_cluster</c>.</summary>
-    public Guid InstanceUuid { get; }
+    public Guid InstanceUuid => uuids.Instance;
 
     /// <summary>UUID of the replicaset (<c>_schema</c>: cluster or replicaset_uuid); empty when the directory has none.</summary>
-    public Guid ReplicasetUuid { get; }
+    public Guid ReplicasetUuid => uuids.Replicaset;
 
     /// <summary>The options in force.</summary>
     public StorageOptions Options => options;

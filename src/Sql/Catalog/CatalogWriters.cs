@@ -19,6 +19,9 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
     /// <summary>The highest id of each kind that was given out since the last moment without an open writer.</summary>
     private readonly Dictionary<IdKind, uint> given = [];
 
+    /// <summary>The version of the newest committed spaces.</summary>
+    public long SchemaVersion => database.Schema.Version;
+
     /// <summary>Notes a transaction that holds the lock of a part. Returns the last commit of others that concerns the part.</summary>
     public long Enter(Transaction transaction, uint part)
     {

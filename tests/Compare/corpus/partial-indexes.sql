@@ -142,3 +142,13 @@ select a + b from pi_rows where a + b > 22 order by a + b desc limit 5;
 select count(*), count(r.id) from generate_series(0, 8) g left join pi_rows r on r.b = g and r.a > {{9|12}};
 select count(*) from (values ('v1'), ('v7')) v (s) join pi_rows r on lower(r.s) = v.s {{|and r.b > 2}};
 drop table pi_rows;
+
+create table pi_late (id int primary key, a int); insert into pi_late select g, g % 5 from generate_series(1, 40) g;
+alter table pi_late add s text not null default 'Old', add n numeric(5, 2) default 1.005, add z int;
+create {{|unique}} index concurrently on pi_late {{(s, id)|(lower(s), id)|(id) where a = 1 and s = 'Old'}};
+update pi_late set z = id where a = 2; insert into pi_late (id, s) values (41, 'New');
+select count(*), sum(n), sum(z) from pi_late where {{s = 'Old'|lower(s) = 'old'|a = 1 and s = 'Old'|n is null}};
+create unique index concurrently pi_late_half on pi_late ((id / 2));
+select indisvalid from pg_index where indexrelid = 'pi_late_half'::regclass;
+drop index concurrently pi_late_half;
+drop table pi_late;

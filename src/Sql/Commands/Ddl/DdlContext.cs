@@ -62,9 +62,6 @@ internal sealed partial class DdlContext
     /// <summary>Null outside of a session.</summary>
     public ISpreadStatements? Spread { get; init; }
 
-    /// <summary>The newest committed version of the catalog; null in REPEATABLE READ, where the statement goes by that of its view, and meets a conflict when it writes what was changed.</summary>
-    public required Func<long?> NewestVersion { get; init; }
-
     /// <summary>True when other replicasets may have rows of the table.</summary>
     public bool IsSpread(TableDef table) => Shards is { } shards && Spread?.IsSpread(shards, table) == true;
 
@@ -79,7 +76,7 @@ internal sealed partial class DdlContext
             return;
         }
 
-        throw NewestVersion() is null
+        throw Transaction.KeepsView
             ? new DbException(SqlStates.SerializationFailure, $"rows of table \"{table.Name}\" were changed since the transaction began to read", hint: "run the transaction again")
             : new LockWaitException(Task.CompletedTask);
     }
@@ -312,8 +309,8 @@ internal sealed partial class DdlContext
         if (Transaction.KeepsView && Transaction.ViewLsn < changed)
         {
             throw new DbException(
-                SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of the database's schema",
-                hint: "run the transaction again");
+                SqlStates.SerializationFailure, "could not serialize access due to concurrent update",
+                "Another transaction has changed the database's definitions.", "run the transaction again");
         }
 
         if (State.Lsn < changed || (Transaction.HasView && Transaction.ViewLsn < changed))

@@ -147,7 +147,6 @@ internal sealed class DdlRunner(
             Gate = AccessGate.For(statement, transaction.Users, rights.Actor),
             Initiator = login.Name,
             OwnSchema = login.OwnSchema,
-            NewestVersion = () => transaction.Isolation != IsolationLevel.ReadCommitted ? null : instance.Database.Schema.Version,
             Writers = instance.CatalogWriters,
             Tiers = instance.Tiers,
             HomeTier = instance.Tier,

@@ -84,7 +84,7 @@ internal static class KeyDependents
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         ForeignKeyDdl.RequireKnown(context.Transaction, table);
-        if (context.NewestVersion() is { } newest && newest != context.State.SchemaVersion
+        if (!context.Transaction.KeepsView && context.Writers.SchemaVersion != context.State.SchemaVersion
             && !CatalogLocks.Holds(context.Transaction, context.Catalog.Path.Database) && !context.Catalog.SchemaOf(table).IsTemporary)
         {
             throw new LockWaitException(Task.CompletedTask);

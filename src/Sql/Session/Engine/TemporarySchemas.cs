@@ -198,7 +198,6 @@ internal sealed class TemporarySchemas(
             return committed.Load(transaction);
         })
         {
-            NewestVersion = () => database.Schema.Version,
             Writers = committed.Writers,
             Tiers = committed.Tiers,
             HomeTier = options.Tier,

@@ -99,7 +99,6 @@ public sealed class DdlMomentTests
             return bench.Engine.Load(transaction);
         })
         {
-            NewestVersion = () => bench.Database.Schema.Version,
             Writers = ((IInstance)bench.Engine).CatalogWriters,
             Notice = (_, _) => { },
             Tiers = bench.Engine.Tiers,

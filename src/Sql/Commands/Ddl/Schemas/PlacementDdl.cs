@@ -65,7 +65,7 @@ internal static class PlacementDdl
         AccessObject.Of(context.Catalog.FindTableBySpace(context.State.SystemSpace(PicoSystemTables.Replicaset))!);
 
     /// <summary>An older snapshot might lack a table of the schema, or the key that keeps a table's rows together.</summary>
-    private static void RequireNewestCatalog(DdlContext context)
+    public static void RequireNewestCatalog(DdlContext context)
     {
         if (context.Transaction.KeepsView)
         {
@@ -74,7 +74,7 @@ internal static class PlacementDdl
                 hint: "run the statement in READ COMMITTED");
         }
 
-        context.LockWholeCatalog();
+        context.LockCatalog();
     }
 
     private static IEnumerable<TableDef> TablesIn(DdlContext context, Func<SchemaDef, bool> isMeant) =>

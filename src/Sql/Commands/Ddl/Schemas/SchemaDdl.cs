@@ -57,6 +57,11 @@ internal static class SchemaDdl
 
     public static void Alter(DdlContext context, AlterSchemaStatement statement)
     {
+        if (statement.Action is PlacementAction)
+        {
+            PlacementDdl.RequireNewestCatalog(context);
+        }
+
         context.LockCatalog();
         SchemaDef schema = Changed(context, statement.Name, AccessCommand.Alter);
         if (statement.Action is OwnerAction owner)
