@@ -84,9 +84,15 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
     private List<Range> SortBy(BatchSortKey key, List<Range> open, long most)
     {
         List<Range> tied = [];
+        ComputedTexts? texts = open.Count > 0 ? Computed(key, open) : null;
+        bool isText = texts is not null || key.Value.KeyForm == ColumnForm.Utf8;
         for (int skipped = 0; open.Count > 0; skipped += SortPrefixes.TextBytes)
         {
-            if (!TryPrefixes(key, open, skipped))
+            if (texts is not null)
+            {
+                SetPrefixes(texts, key, open, skipped);
+            }
+            else if (!TryPrefixes(key, open, skipped))
             {
                 Number(key, open);
             }
@@ -104,7 +110,7 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
 
                     if (end - start > 1)
                     {
-                        (SortPrefixes.IsCut(order[start], key) ? cut : tied).Add(start..end);
+                        (isText && SortPrefixes.IsCut(order[start], key) ? cut : tied).Add(start..end);
                     }
                 }
             }
@@ -113,6 +119,44 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
         }
 
         return tied;
+    }
+
+    /// <summary>Null unless the key is a text that is not stored.</summary>
+    private ComputedTexts? Computed(BatchSortKey key, List<Range> stretches)
+    {
+        if (key.Value is not { Kind: DatumKind.Text, KeyForm: ColumnForm.Values })
+        {
+            return null;
+        }
+
+        sorting.Charge(8L * Count);
+        var texts = new ComputedTexts(Count, sorting);
+        foreach (BatchColumn values in Values(key, stretches))
+        {
+            for (int i = 0; i < batch.Count; i++)
+            {
+                if (values[i] is { IsNull: false } value)
+                {
+                    texts.Add(order[places[i]].Row, value.AsText);
+                }
+            }
+        }
+
+        return texts;
+    }
+
+    private void SetPrefixes(ComputedTexts texts, BatchSortKey key, List<Range> stretches, int skipped)
+    {
+        foreach (Range stretch in stretches)
+        {
+            worker.CheckCancelled();
+            foreach (ref PrefixedRow row in order.AsSpan(stretch))
+            {
+                row = texts.TryGet(row.Row, out ReadOnlySpan<byte> text)
+                    ? SortPrefixes.Of(text[skipped..], key, row.Row)
+                    : SortPrefixes.OfNull(key, row.Row);
+            }
+        }
     }
 
     /// <summary>False when a value has no prefix. Stored texts always have.</summary>

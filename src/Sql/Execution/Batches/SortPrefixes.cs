@@ -38,7 +38,7 @@ internal static class SortPrefixes
     {
         if (column.Nulls.Has(at))
         {
-            return new PrefixedRow(key.NullsFirst ? 0 : 2, row, 0);
+            return OfNull(key, row);
         }
 
         ulong prefix = column.Form switch
@@ -51,9 +51,14 @@ internal static class SortPrefixes
         return new PrefixedRow(1, row, key.Descending ? ~prefix : prefix);
     }
 
-    /// <summary>True for the prefix of a text that goes on behind it.</summary>
+    public static PrefixedRow Of(ReadOnlySpan<byte> text, BatchSortKey key, int row) =>
+        new(1, row, key.Descending ? ~OfText(text) : OfText(text));
+
+    public static PrefixedRow OfNull(BatchSortKey key, int row) => new(key.NullsFirst ? 0 : 2, row, 0);
+
+    /// <summary>True if a text goes on behind its prefix.</summary>
     public static bool IsCut(PrefixedRow row, BatchSortKey key) =>
-        key.Value.KeyForm == ColumnForm.Utf8 && row.Rank == 1 && (byte)(key.Descending ? ~row.Prefix : row.Prefix) > TextBytes;
+        row.Rank == 1 && (byte)(key.Descending ? ~row.Prefix : row.Prefix) > TextBytes;
 
     /// <summary>Sorts rows that are in the order of the input. Many are sorted digit by digit, the lowest first, leaving out those in which they all agree.</summary>
     public static void Sort(Span<PrefixedRow> rows, BatchWorker worker)

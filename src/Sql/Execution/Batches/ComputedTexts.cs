@@ -1,0 +1,44 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Picodata.Sql.Functions;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>The computed texts of a sort key, in UTF-8. A sort reads a text again in each round, and should compute it only once.</summary>
+internal sealed class ComputedTexts(int rows, MemoryAccount account)
+{
+    /// <summary>Small enough to stay out of the large object heap.</summary>
+    private const int ChunkBytes = 64 * 1024;
+
+    private readonly List<byte[]> chunks = [];
+
+    /// <summary>Where each row's text begins, behind its length. The chunk is counted from 1, and 0 stands for NULL.</summary>
+    private readonly (int Chunk, int Offset)[] places = new (int, int)[rows];
+
+    private int used;
+
+    public void Add(int row, string text)
+    {
+        int length = Encoding.UTF8.GetByteCount(text), size = sizeof(int) + length;
+        if (chunks.Count == 0 || size > chunks[^1].Length - used)
+        {
+            account.Charge(Math.Max(ChunkBytes, size));
+            chunks.Add(GC.AllocateUninitializedArray<byte>(Math.Max(ChunkBytes, size)));
+            used = 0;
+        }
+
+        MemoryMarshal.Write(chunks[^1].AsSpan(used), in length);
+        Encoding.UTF8.GetBytes(text, chunks[^1].AsSpan(used + sizeof(int)));
+        places[row] = (chunks.Count, used);
+        used += size;
+    }
+
+    /// <summary>False for a row that was not added.</summary>
+    public bool TryGet(int row, out ReadOnlySpan<byte> text)
+    {
+        (int chunk, int offset) = places[row];
+        ReadOnlySpan<byte> rest = chunk == 0 ? default : chunks[chunk - 1].AsSpan(offset);
+        text = chunk == 0 ? default : rest.Slice(sizeof(int), MemoryMarshal.Read<int>(rest));
+        return chunk != 0;
+    }
+}
