@@ -95,6 +95,23 @@ internal sealed class Batch
         return picked;
     }
 
+    /// <summary>Some of the rows, together with the numbers that belong to them.</summary>
+    /// <param name="picked">Gets the numbers of those rows. It may be the same memory as <paramref name="numbers"/>.</param>
+    public Batch Pick(RowMask rows, ReadOnlySpan<int> numbers, Span<int> picked)
+    {
+        Batch some = Pick(rows);
+        if (some == this)
+        {
+            numbers[..Count].CopyTo(picked);
+        }
+        else
+        {
+            Gather(numbers, some.Picks.AsSpan(0, some.Count), picked);
+        }
+
+        return some;
+    }
+
     /// <summary>The values of an expression; computed once.</summary>
     public BatchColumn Column(BatchExpression expression) => expression is ConstantExpression
         ? expression.Evaluate(this)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 
@@ -9,38 +10,35 @@ internal abstract class BatchAggregate
     /// <summary>An estimate of the memory that it holds.</summary>
     public abstract long Bytes { get; }
 
-    /// <summary>What makes the states of a function; null when it has none of this kind.</summary>
-    public static Func<EvaluationContext, BatchAggregate>? For(ResolvedFunction function)
-    {
-        SqlType? argument = function.ArgumentTypes.Count == 1 ? function.ArgumentTypes[0] : null;
-        bool isExact = argument is { IsInteger: true } || argument == SqlType.Numeric;
-        return function switch
-        {
-            // those that merge the parts of other instances have the same names
-            { Definition.Oid: 0 } or { Definition.Stored: not null } => null,
-            { Name: "count" } => _ => new CountAggregate(),
-            { Name: "sum" or "avg" } when isExact => _ => new SumAggregate(function.Name == "avg", function.ResultType.Kind),
-            { Name: "min" or "max" } when argument is not null && OperatorTable.IsOrdered(argument) => _ => new ExtremeAggregate(function.Name == "min" ? -1 : 1),
-            _ when NeedsOrder(function) => context => new FloatAggregate(function, context),
-            _ => null,
-        };
-    }
-
-    /// <summary>A sum of floats depends on the order of its rows, so one thread must add them all.</summary>
-    public static bool NeedsOrder(ResolvedFunction function) => function is { Name: "sum" or "avg", ArgumentTypes: [{ Kind: DatumKind.Double }] };
-
     /// <summary>Makes room for so many groups.</summary>
     public abstract void Reserve(int groups);
 
-    /// <summary>Takes in the rows of a batch, none of whose values is NULL.</summary>
-    /// <param name="values">Null for <c>count(*)</c>.</param>
+    /// <summary>Takes in the rows of a batch. For a strict function, none of their arguments is NULL.</summary>
     /// <param name="groups">The group of each row.</param>
-    public abstract void Add(Batch batch, BatchColumn? values, ReadOnlySpan<int> groups);
+    public abstract void Add(Batch batch, ReadOnlySpan<int> groups);
+
+    /// <summary>Takes in some rows of a batch.</summary>
+    /// <param name="groups">The group of each row of the whole batch.</param>
+    [SkipLocalsInit]
+    public void AddSome(Batch batch, RowMask rows, ReadOnlySpan<int> groups)
+    {
+        Span<int> picked = stackalloc int[Batch.Size];
+        Batch some = batch.Pick(rows, groups, picked);
+        if (some.Count > 0)
+        {
+            Add(some, picked[..some.Count]);
+        }
+    }
 
     /// <summary>Takes in groups of another state of the same aggregate, which follow each other there.</summary>
     public abstract void Merge(BatchAggregate other, int first, ReadOnlySpan<int> groups);
 
     public abstract Datum Finish(int group);
+
+    /// <summary>Gives back the memory that it has charged on its own, beside <see cref="Bytes"/>.</summary>
+    public virtual void Release()
+    {
+    }
 
     protected static void Reserve<T>(ref T[] states, int groups)
     {
@@ -59,7 +57,7 @@ internal sealed class CountAggregate : BatchAggregate
 
     public override void Reserve(int groups) => Reserve(ref counts, groups);
 
-    public override void Add(Batch batch, BatchColumn? values, ReadOnlySpan<int> groups)
+    public override void Add(Batch batch, ReadOnlySpan<int> groups)
     {
         foreach (int group in groups)
         {
@@ -79,7 +77,7 @@ internal sealed class CountAggregate : BatchAggregate
 }
 
 /// <summary>Sum or average of integers or numerics. 128 bits hold any number of 64-bit values that have one scale; other values are added apart.</summary>
-internal sealed class SumAggregate(bool isAverage, DatumKind result) : BatchAggregate
+internal sealed class SumAggregate(BatchExpression argument, bool isAverage, DatumKind result) : BatchAggregate
 {
     private State[] states = [];
     private Numeric?[] apart = [];
@@ -89,9 +87,10 @@ internal sealed class SumAggregate(bool isAverage, DatumKind result) : BatchAggr
 
     public override void Reserve(int groups) => Reserve(ref states, groups);
 
-    public override void Add(Batch batch, BatchColumn? values, ReadOnlySpan<int> groups)
+    public override void Add(Batch batch, ReadOnlySpan<int> groups)
     {
-        BatchColumn? digits = Decimals.From(batch, values!);
+        BatchColumn values = batch.Column(argument);
+        BatchColumn? digits = Decimals.From(batch, values);
         RaiseScale(digits?.Scale ?? 0);
         digits = digits is null ? null : Decimals.Rescale(batch, digits, scale);
         if (digits is null)
@@ -99,7 +98,7 @@ internal sealed class SumAggregate(bool isAverage, DatumKind result) : BatchAggr
             for (int i = 0; i < groups.Length; i++)
             {
                 states[groups[i]].Count++;
-                AddApart(groups[i], values![i].AsNumeric);
+                AddApart(groups[i], values[i].AsNumeric);
             }
 
             return;
@@ -187,7 +186,7 @@ internal sealed class SumAggregate(bool isAverage, DatumKind result) : BatchAggr
 }
 
 /// <param name="sign">-1 for the least value, 1 for the greatest.</param>
-internal sealed class ExtremeAggregate(int sign) : BatchAggregate
+internal sealed class ExtremeAggregate(BatchExpression argument, int sign) : BatchAggregate
 {
     private Datum[] best = [];
 
@@ -195,9 +194,10 @@ internal sealed class ExtremeAggregate(int sign) : BatchAggregate
 
     public override void Reserve(int groups) => Reserve(ref best, groups);
 
-    public override void Add(Batch batch, BatchColumn? values, ReadOnlySpan<int> groups)
+    public override void Add(Batch batch, ReadOnlySpan<int> groups)
     {
-        bool isBits = values!.Form == ColumnForm.Bits;
+        BatchColumn values = batch.Column(argument);
+        bool isBits = values.Form == ColumnForm.Bits;
         for (int i = 0; i < groups.Length; i++)
         {
             ref Datum kept = ref best[groups[i]];
@@ -225,33 +225,4 @@ internal sealed class ExtremeAggregate(int sign) : BatchAggregate
             kept = value;
         }
     }
-}
-
-/// <summary>The function's own states, one for each group.</summary>
-internal sealed class FloatAggregate(ResolvedFunction function, EvaluationContext context) : BatchAggregate
-{
-    private AggregateState?[] states = [];
-
-    public override long Bytes => 48L * states.Length;
-
-    public override void Reserve(int groups) => Reserve(ref states, groups);
-
-    public override void Add(Batch batch, BatchColumn? values, ReadOnlySpan<int> groups)
-    {
-        for (int i = 0; i < groups.Length; i++)
-        {
-            (states[groups[i]] ??= function.NewState(context)).Accumulate(values!.Values.AsSpan(i, 1));
-        }
-    }
-
-    /// <summary>Only into groups that have had no rows.</summary>
-    public override void Merge(BatchAggregate other, int first, ReadOnlySpan<int> groups)
-    {
-        for (int i = 0; i < groups.Length; i++)
-        {
-            states[groups[i]] = ((FloatAggregate)other).states[first + i];
-        }
-    }
-
-    public override Datum Finish(int group) => states[group]?.Finish() ?? Datum.Null;
 }

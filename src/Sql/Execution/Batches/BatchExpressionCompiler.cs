@@ -36,6 +36,9 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
         return value;
     }
 
+    public BatchSortKey[] Order(IReadOnlyList<BoundSortKey> keys) =>
+        [.. keys.Select(key => new BatchSortKey(Value(key.Expression), key.Descending, key.NullsFirst))];
+
     /// <summary>Null for none.</summary>
     public BatchCondition? Condition(BoundExpression? condition) => condition is null ? null : Test(condition, wanted: true);
 

@@ -4,17 +4,11 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>A compiled aggregate call.</summary>
-/// <param name="Argument">Null for <c>count(*)</c>.</param>
-internal sealed record BatchAggregateCall(Func<EvaluationContext, BatchAggregate> NewState, BatchExpression? Argument, BatchCondition? Filter, bool NeedsOrder);
-
 /// <summary>What an aggregation of batches is made of.</summary>
 /// <param name="IsSorted">Rows of one group follow each other.</param>
 internal sealed record BatchAggregation(Pipeline Input, BatchExpression[] Keys, BatchAggregateCall[] Calls, bool IsSorted)
 {
-    public BatchTraits Traits { get; } = Calls.Aggregate(
-        BatchTraits.Plain.With(Keys),
-        (sum, call) => sum + new BatchTraits(call.NeedsOrder, call.NeedsOrder) + (call.Argument?.Traits ?? default) + (call.Filter?.Traits ?? default));
+    public BatchTraits Traits { get; } = Calls.Aggregate(BatchTraits.Plain.With(Keys), (sum, call) => sum + call.Traits);
 }
 
 /// <summary>Groups with their aggregates, numbered in the order of their first rows. One thread at a time.</summary>
@@ -31,7 +25,7 @@ internal sealed class GroupTable : IDisposable
         this.shape = shape;
         (memory, account) = (run.Context.Memory, new BatchAccount(run));
         keys = new KeyTable(shape.Keys);
-        states = Array.ConvertAll(shape.Calls, call => call.NewState(run.Context.Evaluation));
+        states = Array.ConvertAll(shape.Calls, call => call.NewState(run));
         Reserve();
     }
 
@@ -45,23 +39,18 @@ internal sealed class GroupTable : IDisposable
         Find(keys.KeysOf(batch, shape.Keys), groups[..batch.Count]);
         for (int i = 0; i < states.Length; i++)
         {
-            (_, BatchExpression? argument, BatchCondition? filter, _) = shape.Calls[i];
-            Batch rows = batch;
-            Span<int> ofRows = groups[..batch.Count];
-            if (filter is not null)
-            {
-                ofRows = Narrow(ref rows, filter.Test(rows), ofRows, picked);
-            }
-
-            if (argument is not null && rows.Count > 0)
-            {
-                ofRows = Narrow(ref rows, rows.All - rows.Column(argument).Nulls, ofRows, picked);
-            }
-
+            (_, BatchCondition? filter, BatchExpression[] required, _) = shape.Calls[i];
+            Batch rows = filter is null ? batch : batch.Pick(filter.Test(batch), groups, picked);
             if (rows.Count > 0)
             {
-                states[i].Add(rows, argument is null ? null : rows.Column(argument), ofRows);
+                states[i].AddSome(rows, WithoutNulls(rows, required), filter is null ? groups : picked);
             }
+        }
+
+        if (shape.Traits.IsSerial)
+        {
+            // These states may grow without a new group.
+            Reserve();
         }
     }
 
@@ -97,19 +86,21 @@ internal sealed class GroupTable : IDisposable
         }
     }
 
-    public void Dispose() => account.ReleaseAll();
-
-    private static Span<int> Narrow(scoped ref Batch batch, RowMask rows, Span<int> groups, Span<int> room)
+    public void Dispose()
     {
-        Batch whole = batch;
-        batch = whole.Pick(rows);
-        if (batch == whole)
+        account.ReleaseAll();
+        Array.ForEach(states, state => state.Release());
+    }
+
+    private static RowMask WithoutNulls(Batch batch, BatchExpression[] values)
+    {
+        RowMask rows = batch.All;
+        foreach (BatchExpression value in values)
         {
-            return groups;
+            rows -= batch.Column(value).Nulls;
         }
 
-        Batch.Gather<int>(groups, batch.Picks.AsSpan(0, batch.Count), room);
-        return room[..batch.Count];
+        return rows;
     }
 
     private void Find(BatchColumn[] columns, Span<int> groups)

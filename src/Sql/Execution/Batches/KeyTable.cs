@@ -7,28 +7,35 @@ using Picodata.Storage;
 namespace Picodata.Sql.Execution;
 
 /// <summary>Numbers different keys from 0, in the order in which they come. NULL equals NULL. Many threads may look while none adds.</summary>
-internal sealed class KeyTable(BatchExpression[] keys)
+internal sealed class KeyTable((DatumKind Kind, ColumnForm Form)[] keys)
 {
     private const ulong Mix = 0x9e3779b97f4a7c15, HashPart = 0xffffffff00000000;
     private const int FirstSlots = 64, SparseUpTo = 1 << 14, RowsAhead = 8;
 
     private static readonly ulong Seed = (ulong)string.GetHashCode("differs between processes");
 
-    private readonly Part[] parts = Array.ConvertAll(keys, key => new Part(key.Kind, key.KeyForm));
+    private readonly Part[] parts = Array.ConvertAll(keys, key => new Part(key.Kind, key.Form));
 
     /// <summary>The high half of a key's hash, and its number plus one; 0 is free. The hash's highest bits say where the search begins.</summary>
     private ulong[] slots = new ulong[FirstSlots];
     private int shift = 64 - int.Log2(FirstSlots);
+
+    public KeyTable(BatchExpression[] keys)
+        : this(Array.ConvertAll(keys, PartFor))
+    {
+    }
 
     public int Count { get; private set; }
 
     /// <summary>An estimate of the memory that it holds.</summary>
     public long Bytes => (8L * slots.Length) + parts.Sum(static part => part.Bytes);
 
+    public static (DatumKind Kind, ColumnForm Form) PartFor(BatchExpression key) => (key.Kind, key.KeyForm);
+
     /// <summary>The keys of a batch, in the forms that this table keeps.</summary>
     public BatchColumn[] KeysOf(Batch batch, BatchExpression[] expressions)
     {
-        var columns = new BatchColumn[parts.Length];
+        var columns = new BatchColumn[expressions.Length];
         for (int part = 0; part < columns.Length; part++)
         {
             BatchColumn given = columns[part] = batch.Column(expressions[part]);

@@ -36,17 +36,17 @@ internal sealed class PipelineCompiler(
     /// <summary>Null when an aggregate needs the rows one by one, or no table is read in batches.</summary>
     public BatchAggregation? AggregationOf(AggregateNode node)
     {
-        if (node.GroupingSets.Count > 0 || node.Aggregates.Any(call => call.Distinct || call.OrderBy.Count > 0 || BatchAggregate.For(call.Function) is null)
-            || Of(node.Input) is not ({ ReadsTable: true } or { LookedUp.Length: > 0 }))
+        bool isSorted = node.Sorted && node.Keys.Count > 0;
+        if (node.GroupingSets.Count > 0 || Of(node.Input) is not (({ ReadsTable: true } or { LookedUp.Length: > 0 }) and var rows)
+            || !node.Aggregates.All(call => BatchAggregateCall.CanCompile(call, rows.ReadsTable, isSorted)))
         {
             return null;
         }
 
         Pipeline input = Input(node.Input);
         BatchExpressionCompiler compiler = Over(input.Columns);
-        BatchAggregateCall[] calls = [.. node.Aggregates.Select(call => new BatchAggregateCall(
-            BatchAggregate.For(call.Function)!, call.Arguments.Select(compiler.Value).FirstOrDefault(), compiler.Condition(call.Filter), BatchAggregate.NeedsOrder(call.Function)))];
-        return new BatchAggregation(input, [.. node.Keys.Select(key => compiler.Value(key.Expression))], calls, node.Sorted && node.Keys.Count > 0);
+        BatchAggregateCall[] calls = [.. node.Aggregates.Select(call => BatchAggregateCall.Compile(call, input.Inputs, compiler))];
+        return new BatchAggregation(input, [.. node.Keys.Select(key => compiler.Value(key.Expression))], calls, isSorted);
     }
 
     /// <summary>Groups by all columns; null when no table is read in batches.</summary>
@@ -64,7 +64,7 @@ internal sealed class PipelineCompiler(
 
         Pipeline input = Input(rows);
         BatchExpressionCompiler compiler = Over(input.Columns);
-        BatchSortKey[] keys = [.. order.Select(key => new BatchSortKey(compiler.Value(key.Expression), key.Descending, key.NullsFirst))];
+        BatchSortKey[] keys = compiler.Order(order);
         var threshold = new ThresholdCondition(keys[0].Value);
         return count is null
             ? new BatchSort(input, keys, null, null)

@@ -86,7 +86,18 @@ internal sealed class BatchQueries(Random random)
     private string Aggregate() => Pick(
         $"sum({Number(2)})", $"sum({Integer(1)})", $"avg({Number(1)})", $"avg({Integer(1)})", $"count({Any()})",
         $"sum({Column("price")}::float8 / 3)", $"min({Column("s", "day", "price")})",
-        $"max({Column("big", "at", "c")})", $"count(*) FILTER (WHERE {Condition(1)})", $"sum({Number(0)}) FILTER (WHERE {Condition(0)})");
+        $"max({Column("big", "at", "c")})", $"count(*) FILTER (WHERE {Condition(1)})", $"sum({Number(0)}) FILTER (WHERE {Condition(0)})",
+        $"count(DISTINCT {Any()})", $"sum(DISTINCT {Number(1)}){Filter()}", $"bool_or({Column("flag")})", $"stddev({Column("price")})",
+        $"md5(array_agg({Pick("", "DISTINCT ")}{Column("k", "free", "c", "at")})::text)",
+        $"md5(string_agg({Column("s", "c")}, {Pick("','", Column("tail"))} ORDER BY {Key()}, {Key()}){Filter()})",
+        "string_agg(DISTINCT x.tail || x.k, ',' ORDER BY x.tail || x.k DESC)", $"sum({Column("k")} ORDER BY {Key()})",
+        $"{Pick("percentile_disc(0.3)", "mode()")} WITHIN GROUP (ORDER BY {Key()}){Filter()}",
+        $"percentile_cont(ARRAY[0.5, 0.99]) WITHIN GROUP (ORDER BY {Column("k", "price")})");
+
+    private string Filter() => Pick("", $" FILTER (WHERE {Condition(0)})");
+
+    private string Key() =>
+        Pick(Column("s", "free", "price", "day", "k"), $"reverse({Column("s")})") + Pick("", " DESC", " NULLS LAST", " DESC NULLS FIRST");
 
     private string Any() => Pick(Integer(1), Number(1), Column("s", "c", "day", "at", "flag", "list", "tail"), $"upper({Column("s")})");
 
