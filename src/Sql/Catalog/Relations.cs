@@ -355,6 +355,9 @@ public sealed class SequenceDef : Relation
     /// <summary>Tables of the same owner with a column that draws from it by default. Complete when the catalog is.</summary>
     internal List<uint> FilledSpaces { get; } = [];
 
+    /// <summary>True if it numbers the rows of a table without a primary key. Known when the catalog is complete.</summary>
+    internal bool IsRowId { get; set; }
+
     /// <summary>Made by an earlier release, which did not keep who it was.</summary>
     internal bool IsOwnerUnknown { get; init; }
 

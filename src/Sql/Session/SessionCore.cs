@@ -53,7 +53,7 @@ internal sealed class SessionCore
         Frame = new StatementFrame(Transaction, memory);
         Settings.Identity = Identity = new SessionIdentity(user.Id, Settings, () => Transaction.Users);
         Evaluation.SetFeature(OwnerRights = new OwnerRights(Identity, Settings));
-        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity, Evaluation, Direct?.Draws);
+        Evaluation.Sequences = Sequences = new SessionSequences(engine, Transaction, Identity, Evaluation, Direct?.Draws);
         if (!isRented && engine.Options.ClusterFacts is { } cluster)
         {
             Evaluation.SetFeature(cluster);

@@ -7,7 +7,8 @@ namespace Picodata.Sql;
 
 /// <summary>Sequences as one session sees them: <c>currval</c> and <c>lastval</c> know what it has drawn itself.</summary>
 internal sealed class SessionSequences(
-    SessionTransaction transaction, SessionIdentity identity, EvaluationContext evaluation, RoundDraws? direct) : ISequenceAccess
+    SqlEngine engine, SessionTransaction transaction, SessionIdentity identity, EvaluationContext evaluation, RoundDraws? direct)
+    : ISequenceAccess
 {
     private readonly HashSet<(AccessCommand, uint)> allowed = [];
     private UserCatalog? askedBy;
@@ -47,7 +48,7 @@ internal sealed class SessionSequences(
         handed = (pending.Count == 0 ? null : [.. pending], transaction.FirstStamp);
         foreach ((uint oid, long value) in taken)
         {
-            Note(oid, value);
+            Note(oid, value, engine.State.Catalog.FindRelation(oid) is SequenceDef { IsRowId: true });
         }
     }
 
@@ -59,7 +60,7 @@ internal sealed class SessionSequences(
         SequenceDef sequence = FindToDraw(sequenceOid);
         if (direct is not null)
         {
-            return Note(sequenceOid, direct.Draw(sequence));
+            return Note(sequenceOid, direct.Draw(sequence), sequence.IsRowId);
         }
 
         SequenceRange? given = TakeHanded(sequence);
@@ -75,7 +76,7 @@ internal sealed class SessionSequences(
             cached.Remove(sequenceOid);
         }
 
-        return Note(sequenceOid, range.Next);
+        return Note(sequenceOid, range.Next, sequence.IsRowId);
     }
 
     public long CurrentValue(uint sequenceOid)
@@ -150,9 +151,10 @@ internal sealed class SessionSequences(
         return writer.ToArray();
     }
 
-    private long Note(uint sequenceOid, long value)
+    /// <param name="isRowId">PostgreSQL draws nothing for a table without a key, so <c>lastval</c> stays as it is.</param>
+    private long Note(uint sequenceOid, long value, bool isRowId)
     {
-        (last, drawn) = (sequenceOid, null);
+        (last, drawn) = (isRowId ? last : sequenceOid, null);
         return values[sequenceOid] = value;
     }
 

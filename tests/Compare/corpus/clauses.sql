@@ -82,6 +82,8 @@ create {{|temp}} sequence if not exists cs as smallint increment by 2 minvalue 1
 create sequence cs cache 5 maxvalue 7 cycle;
 select nextval('cs'), nextval('cs'), currval('cs'), lastval(); select last_value, cache_size from pg_sequences where sequencename = 'cs';
 discard sequences; select nextval('cs'), nextval('cs'); select nextval('cs'); drop sequence cs;
+create table cl (id serial); select setval('cl_id_seq', 40); insert into cl default values; select lastval();
+create table cm as select generate_series(1, 3); insert into cm values (4); select lastval(); drop table cm; select lastval(); drop table cl;
 create sequence cs no minvalue no maxvalue no cycle owned by ce.a;
 alter sequence if exists cs {{restart with 7|restart|owned by none}}; select nextval('cs');
 create schema if not exists public;

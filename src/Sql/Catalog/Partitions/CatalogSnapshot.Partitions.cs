@@ -27,12 +27,13 @@ public sealed partial class CatalogSnapshot
     /// <summary>The relation as statements read and write it.</summary>
     internal Relation Reached(Relation relation) => PartitionOf(relation)?.Reached ?? relation;
 
-    /// <summary>The last step of loading: who may write a partition draws the row ids of its root.</summary>
+    /// <summary>The last step of loading: marks the sequences of row ids. Who may write a partition draws the row ids of its root.</summary>
     internal void ShareRowIds()
     {
         foreach (SequenceDef sequence in AllRelations.OfType<SequenceDef>())
         {
-            if (FindRelation(sequence.OwnerTableOid) is TableDef { PartitionKey: not null } root && root.Columns.ElementAtOrDefault(sequence.OwnerColumnNumber - 1) is { IsHidden: true })
+            sequence.IsRowId = sequence.OwnerColumnIn(this) is { IsHidden: true };
+            if (sequence.IsRowId && FindRelation(sequence.OwnerTableOid) is TableDef { PartitionKey: not null } root)
             {
                 sequence.FilledSpaces.AddRange(PartitionOf(root)?.Tree.Select(partition => partition.Table.SpaceId) ?? []);
             }
