@@ -39,6 +39,9 @@ public sealed class SchemaChangeTests
     [InlineData("create unique index on t (k, upper(v)) where a > 9; commit; alter table t add z int; alter table t add y text")]
     [InlineData("create index i on t (upper(v)); commit; drop index i; commit; alter table t add z int not null default 1")]
     [InlineData("create index on t (upper(v)); alter table t add z int default 1")]
+    [InlineData("alter table t add z bool default is_small(1)")]
+    [InlineData("create index on t (upper(v)); commit; alter table t add z int default 1")]
+    [InlineData("create unique index on t (k, upper(v)) nulls not distinct; commit; alter table t add z int")]
     [InlineData("alter domain amount add check (value > 0)")]
     [InlineData("alter table t add foreign key (k) references p")]
     [InlineData("alter table t add foreign key (k) references g")]
@@ -96,11 +99,9 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t add unique (k, a) deferrable")]
     [InlineData("alter table t add exclude using gist (k with =, int8range(id, id + 1) with &&)")]
     [InlineData("alter table t add check (is_small(a))")]
-    [InlineData("alter table t add z bool default is_small(1)")]
+    [InlineData("alter table t add z bool generated always as (is_small(a)) stored")]
     [InlineData("create index on t (is_small(a))")]
     [InlineData("create domain small as int check (is_small(value)); alter table t add z small default 1")]
-    [InlineData("create index on t (upper(v)); commit; alter table t add z int default 1")]
-    [InlineData("create unique index on t (k, upper(v)) nulls not distinct; commit; alter table t add z int")]
     [InlineData("alter table t alter v type varchar(2) using v::varchar(2)")]
     [InlineData("alter table t add z int default 1; update t set z = 2 where id < 9")]
     [InlineData("alter table t add z int default 1, add unique (id)")]
@@ -176,7 +177,7 @@ public sealed class SchemaChangeTests
     }
 
     [Theory]
-    [InlineData("alter table t add z int not null default 1")]
+    [InlineData("alter table t add z int generated always as (a * 2) stored")]
     [InlineData("alter table t alter a type text")]
     public async Task A_definition_waits_for_the_rows_that_it_was_committed_with(string change)
     {
@@ -214,7 +215,7 @@ public sealed class SchemaChangeTests
     public async Task Wide_rows_are_locked_in_small_batches()
     {
         await using Twins twins = await Twins.OpenAsync();
-        await twins.RunAsync("alter table t add wide text default repeat('x', 8000)");
+        await twins.RunAsync("alter table t add wide text; commit; update t set wide = repeat('x', 8000)");
         twins.Places.Calls.Clear();
 
         await twins.RunAsync("update t set a = 0");
