@@ -34,6 +34,13 @@ internal static class NamespaceRows
     public static uint DatabaseOid(CatalogSnapshot catalog, string name) =>
         name == "postgres" ? PostgresDatabase : catalog.Namespaces.FindDatabase(name)?.Oid ?? DatabaseDef.FirstOid;
 
+    /// <summary>pg_database.oid for a database. The session's own has the oid of the name that the session came by.</summary>
+    public static uint ShownOid(SystemScan scan, uint database) =>
+        database == scan.Catalog.Path.Database ? DatabaseOid(scan.Catalog, scan.Database) : database;
+
+    /// <summary>The database that a pg_database.oid stands for.</summary>
+    public static uint StoredOid(uint shown) => shown == PostgresDatabase ? DatabaseDef.FirstOid : shown;
+
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["pg_namespace"] = scan => scan.Catalog.Schemas.OrderBy(schema => schema.Oid).Select(schema => scan.Row()
@@ -70,7 +77,7 @@ internal static class NamespaceRows
         _ => null,
     };
 
-    private static DatabaseDef? FindDatabase(CatalogSnapshot catalog, uint oid) => catalog.Namespaces.FindDatabase(oid == PostgresDatabase ? DatabaseDef.FirstOid : oid);
+    private static DatabaseDef? FindDatabase(CatalogSnapshot catalog, uint oid) => catalog.Namespaces.FindDatabase(StoredOid(oid));
 
     public static void Register()
     {

@@ -42,7 +42,7 @@ internal static class StatementRows
         bool isShown = users.Find(scan.Session.User) is { } reader && users.HasRightsOf(reader.Id, total.Key.User);
         return scan.Row()
             .Set("userid", CatalogOids.Role(total.Key.User))
-            .Set("dbid", total.Key.Database)
+            .Set("dbid", NamespaceRows.ShownOid(scan, total.Key.Database))
             .Set("toplevel", true)
             .Set("queryid", isShown ? Datum.Int(total.Key.Statement) : Datum.Null)
             .Set("query", isShown ? total.Text : "<insufficient privilege>")
@@ -61,8 +61,8 @@ internal static class StatementRows
         ISystemAccess session = context.System();
         uint role = arguments.Length > 0 ? arguments.Oid(0) : 0;
         uint user = role == 0 ? 0 : session.Roles.FirstOrDefault(one => CatalogOids.Role(one.Id) == role)?.Id ?? uint.MaxValue;
-        session.Statements!.Reset(
-            new StatementKey(user, arguments.Length > 1 ? arguments.Oid(1) : 0, arguments.Length > 2 ? arguments[2].AsInt : 0));
+        uint database = arguments.Length > 1 ? NamespaceRows.StoredOid(arguments.Oid(1)) : 0;
+        session.Statements!.Reset(new StatementKey(user, database, arguments.Length > 2 ? arguments[2].AsInt : 0));
         return Datum.Text("");
     }
 }

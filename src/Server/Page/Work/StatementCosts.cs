@@ -18,11 +18,9 @@ internal sealed record StatementCost(
 /// <summary>Reads <c>pg_stat_statements</c> for the web UI.</summary>
 internal static class StatementCosts
 {
-    /// <summary>The session enters the first database by an alias, so <c>pg_database</c> does not list it under its own oid.</summary>
     public static readonly string Query = $"""
         SET search_path = pg_catalog;
-        SELECT queryid, rolname, CASE WHEN dbid = {DatabaseDef.FirstOid} THEN current_database() ELSE datname END, query,
-            sum(calls), sum(rows), sum(total_exec_time), max(max_exec_time)
+        SELECT queryid, rolname, datname, query, sum(calls), sum(rows), sum(total_exec_time), max(max_exec_time)
         FROM pg_stat_statements LEFT JOIN pg_roles r ON r.oid = userid LEFT JOIN pg_database d ON d.oid = dbid
         GROUP BY 1, 2, 3, 4 ORDER BY 7 DESC LIMIT {StatementTotals.MostStatements}
         """;

@@ -109,6 +109,22 @@ public sealed class StatementStatisticsTests
         Assert.Equal("(CREATE ROLE,1,0)", await server.RunAsync(Counts));
     }
 
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("picodata")]
+    public async Task Statements_belong_to_the_current_database_under_each_of_its_names(string database)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Engine.OpenSession(new SessionOptions("admin", database, IsAdminSocket: true)));
+        const string own = "(SELECT oid FROM pg_database WHERE datname = current_database())";
+        const string calls = $"SELECT calls FROM pg_stat_statements WHERE dbid = {own} AND query = 'SELECT $1'";
+        await client.RunAsync("SELECT 1");
+        Assert.Equal("(1)", await client.RunAsync(calls));
+
+        await client.RunAsync($"SELECT pg_stat_statements_reset(0, {own})");
+        Assert.Equal("", await client.RunAsync(calls));
+    }
+
     [Fact]
     public void The_sums_of_instances_give_the_deviation_of_all_runs()
     {
