@@ -27,7 +27,7 @@ public sealed partial class CatalogSnapshot
     /// <summary>The relation as statements read and write it.</summary>
     internal Relation Reached(Relation relation) => PartitionOf(relation)?.Reached ?? relation;
 
-    /// <summary>The last step of loading: marks the sequences of row ids. Who may write a partition draws the row ids of its root.</summary>
+    /// <summary>The last step of loading: marks the sequences of row ids. A partition's writer may draw those of its root.</summary>
     internal void ShareRowIds()
     {
         foreach (SequenceDef sequence in AllRelations.OfType<SequenceDef>())
