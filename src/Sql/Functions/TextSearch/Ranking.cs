@@ -24,7 +24,7 @@ internal sealed class Ranking(TsVector vector, TsQuery query, float[] weights)
             return 0;
         }
 
-        QueryTerm[] terms = [.. query.Terms.DistinctBy(term => term.Text).OrderBy(term => term.Text, Comparer<string>.Create(DatumComparer.CompareText))];
+        QueryTerm[] terms = query.DistinctTerms;
         bool wantsAll = terms.Length > 1 && query.Root is QueryOperation { Kind: QueryOperator.And or QueryOperator.Phrase };
         float rank = Chosen(divisors, logBase: 2, distance: 1).Aggregate(wantsAll ? Nearness(terms) : Frequency(terms), (sum, by) => (float)(sum / by));
         return divisors.HasFlag(Divisors.ItselfAndOne) ? rank / (rank + 1) : rank;
@@ -49,6 +49,11 @@ internal sealed class Ranking(TsVector vector, TsQuery query, float[] weights)
 
     private IEnumerable<double> Chosen(Divisors divisors, double logBase, double distance)
     {
+        if (divisors == 0)
+        {
+            return [];
+        }
+
         int count = vector.Lexemes.Length, length = vector.Lexemes.Sum(lexeme => Math.Max(1, lexeme.Occurrences.Length));
         double[] byBit = [Math.Log(length + 1, logBase), length, distance, count, Math.Log(count + 1, 2)];
         return byBit.Where((_, bit) => divisors.HasFlag((Divisors)(1 << bit)));
@@ -63,10 +68,15 @@ internal sealed class Ranking(TsVector vector, TsQuery query, float[] weights)
         foreach (Occurrence[] occurrences in terms.SelectMany(OccurrencesOf))
         {
             RunningStatement.ThrowIfCancelled();
-            float[] worths = Array.ConvertAll(occurrences, at => weights[at.Weight]);
-            float[] shares = [.. worths.Select((worth, i) => worth / ((i + 1) * (i + 1)))];
-            float best = worths.Max(), all = shares.Aggregate((sum, share) => sum + share);
-            rank = (float)(rank + ((best + all - shares[Array.IndexOf(worths, best)]) / SumOfSquares));
+            float best = -1, shareOfBest = 0, all = 0;
+            for (int i = 0; i < occurrences.Length; i++)
+            {
+                float worth = weights[occurrences[i].Weight], share = worth / ((i + 1) * (i + 1));
+                all += share;
+                (best, shareOfBest) = worth > best ? (worth, share) : (best, shareOfBest);
+            }
+
+            rank = (float)(rank + ((best + all - shareOfBest) / SumOfSquares));
         }
 
         return rank / terms.Length;

@@ -92,6 +92,10 @@ internal sealed class TsQuery(QueryNode? root) : CustomValue
 
     public IEnumerable<QueryTerm> Terms => Nodes().OfType<QueryTerm>();
 
+    /// <summary>One term for each text, in order. It is kept, because a ranking asks for it in every row.</summary>
+    public QueryTerm[] DistinctTerms =>
+        field ??= [.. Terms.DistinctBy(term => term.Text).OrderBy(term => term.Text, Comparer<string>.Create(DatumComparer.CompareText))];
+
     /// <summary>Each operator, then its right operand, then its left one.</summary>
     public IEnumerable<QueryNode> Nodes()
     {
