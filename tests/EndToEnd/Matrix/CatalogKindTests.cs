@@ -13,8 +13,8 @@ public sealed partial class CatalogKindTests
     /// <summary>Enums of the SQL engine that tell the variants of a kind apart.</summary>
     private static readonly string[] KindEnums = ["DistributionKind", "IdentityKind", "PolicyCommand"];
 
-    /// <summary>Only system tables are local, and <c>sql:key:</c> begins the name of a lock.</summary>
-    private static readonly string[] NotStored = ["DistributionKind.Local", "sql:key:"];
+    /// <summary>Only system tables are local. Two prefixes name locks, and only 0.2.0 writes the counter <c>sql:namespaces</c>.</summary>
+    private static readonly string[] NotStored = ["DistributionKind.Local", "sql:key:", "sql:ddl:", "sql:namespaces"];
 
     /// <summary>A seal forbids the DDL of the samples, so <see cref="IntegrityTests"/> restores a sealed cluster instead.</summary>
     private static readonly string[] RestoredElsewhere = ["sql:seal:"];

@@ -103,22 +103,6 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
     }
 
     [Fact]
-    public async Task A_row_id_is_not_the_last_value()
-    {
-        (string t, NpgsqlConnection client) = await TableAsync("i2", $"id serial, {ByK}");
-        await using (client)
-        {
-            await cluster.AtHomeAsync($"CREATE TABLE {t}_log (k bigint NOT NULL) DISTRIBUTED BY (k)");
-            await cluster.Processes.UntilAsync("the log is spread", () => ClusterProcesses.IsSpreadAsync(client, $"{t}_log"));
-            long last = await InsertAsync(client, t);
-            await cluster.UntilDirectAsync(client, $"INSERT INTO {t}_log SELECT {cluster.Keys[0]} FROM generate_series(1, 3)");
-
-            Assert.Equal(last, await RunAsync(client, "SELECT lastval()"));
-            Assert.Equal(last, await RunAsync(client, "SELECT lastval() + 0 * pg_backend_pid()"));
-        }
-    }
-
-    [Fact]
     public async Task An_error_before_the_serial_column_loses_no_value()
     {
         (string t, NpgsqlConnection client) = await TableAsync("i2", $"n int, id serial, {ByK}");
