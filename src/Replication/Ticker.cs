@@ -7,7 +7,7 @@ namespace Picodata.Replication;
 ///
 /// K1 Ticks never stop. So an event that nobody reports is only noticed later.
 /// K2 A tick begins within <see cref="Quick"/> of each <see cref="Stir"/>, and more follow at that pace for a second.
-/// K3 One tick runs at a time: while a large commit holds the engine, the pool's threads do not gather behind it.
+/// K3 One tick runs at a time: while a large commit holds the engine, no further pool threads wait for it.
 /// </summary>
 internal sealed class Ticker : IAsyncDisposable
 {

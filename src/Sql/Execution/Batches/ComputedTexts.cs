@@ -12,7 +12,7 @@ internal sealed class ComputedTexts(int rows, MemoryAccount account)
 
     private readonly List<byte[]> chunks = [];
 
-    /// <summary>Where each row's text begins, behind its length. The chunk is counted from 1, and 0 stands for NULL.</summary>
+    /// <summary>Where each row's length and text are stored. Chunks are counted from 1, and 0 stands for NULL.</summary>
     private readonly (int Chunk, int Offset)[] places = new (int, int)[rows];
 
     private int used;

@@ -56,7 +56,7 @@ internal static class SortPrefixes
 
     public static PrefixedRow OfNull(BatchSortKey key, int row) => new(key.NullsFirst ? 0 : 2, row, 0);
 
-    /// <summary>True if a text goes on behind its prefix.</summary>
+    /// <summary>True if a text continues after its prefix.</summary>
     public static bool IsCut(PrefixedRow row, BatchSortKey key) =>
         row.Rank == 1 && (byte)(key.Descending ? ~row.Prefix : row.Prefix) > TextBytes;
 

@@ -52,7 +52,7 @@ internal sealed class PendingChecks
         }
     }
 
-    /// <summary>Checks within an open statement; 23505, 23P01. Not null: to be called again behind that.</summary>
+    /// <summary>Runs in an open statement; throws 23505 or 23P01. If it returns a task, await it and call again.</summary>
     public Task? Check(CatalogSnapshot catalog, EvaluationContext evaluation, bool isCommit)
     {
         var context = new Execution.ExecutionContext(owner!, evaluation, new StatementMemory(0));
