@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>A partition's own space is empty. No way of restoring may take that for its rows.</summary>
+/// <summary>A partitioned table's own space is empty. No way of restoring may take that for its rows.</summary>
 public sealed class RestorePartitionsTests : IDisposable
 {
     private readonly TempDirectory directory = new();
@@ -24,7 +24,7 @@ public sealed class RestorePartitionsTests : IDisposable
         string[] restore = ["restore", "--path", backup];
 
         string refusal = await Peer.PicodataAsync(1, [.. restore, "--peer", instance.IprotoAddress, "--table", "early", "--as", "past"]);
-        Assert.Contains("early is a partition, and its rows are stored in event", refusal, StringComparison.Ordinal);
+        Assert.Contains("early is a partition, and is restored only with event", refusal, StringComparison.Ordinal);
         await Peer.PicodataAsync(0, [.. restore, "--peer", instance.IprotoAddress, "--table", "event", "--as", "past"]);
         Assert.Equal(30L, await instance.ScalarAsync("SELECT count(*) FROM past"));
 

@@ -127,7 +127,10 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
     private int TellPlan(PointInTime point, RestoreLine[] lines)
     {
         TableWish[] tables = [.. lines.Where(line => line.What == RestoreLine.Table).Select(line => new TableWish(line.Text, line.Name!))];
-        string text = new RestorePlan(files, point, keys, $"the cluster at {string.Join(", ", reach.Addresses)}", tables).Text(stop);
+        string text = new RestorePlan(files, point, keys, $"the cluster at {string.Join(", ", reach.Addresses)}", tables)
+        {
+            Spaces = [.. lines.Where(line => line.Space != 0).Select(line => line.Space)],
+        }.Text(stop);
         progress.Dispose();
         IEnumerable<string> findings =
         [

@@ -55,13 +55,25 @@ internal sealed class ObjectLoad(
             cancel.ThrowIfCancellationRequested();
             RestoreLine[] lines = await FinishAsync(cluster, tables, plan, $"{what} is complete, all rows compared: {names}");
             return new LoadedObjects(
-                [.. lines.Where(line => line.What == RestoreLine.Table).Select(line => tables[line.Space].Loaded(line))],
+                [.. lines.Where(line => line.What == RestoreLine.Table).Select(line => Loaded(line, lines, tables))],
                 [.. lines, .. await ValidateAsync(request.Wishes[0].To.Database, lines, cancel)]);
         }
         catch (Exception failed) when (failed is PgServerException or IOException)
         {
             throw new ConfigException($"nothing was restored: {failed.Message}", failed);
         }
+    }
+
+    /// <summary>The rows of a table's partitions count as its own.</summary>
+    private static LoadedTable Loaded(RestoreLine table, RestoreLine[] lines, Dictionary<uint, TableRows> tables)
+    {
+        RowSum sum = tables[table.Space].Sent;
+        foreach (RestoreLine partition in lines.Where(line => line.What == RestoreLine.Object && line.Number == table.Space))
+        {
+            sum.Add(tables[partition.Space].Sent);
+        }
+
+        return new LoadedTable(table.Text, table.Name!, sum.Rows, sum.ToString());
     }
 
     private async Task<PgClient> OpenAsync(string? database, CancellationToken cancel)
@@ -197,7 +209,5 @@ internal sealed class ObjectLoad(
         public uint Staged => staged;
 
         public string Name => name;
-
-        public LoadedTable Loaded(RestoreLine line) => new(line.Text, line.Name!, Sent.Rows, Sent.ToString());
     }
 }

@@ -41,7 +41,10 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
     /// <summary>Part of the rows that is wanted, by the backup's counts.</summary>
     private double Share => tables is null ? 1 : (double)Wanted / Math.Max(1, point.Manifest.Rows);
 
-    private long Wanted => point.Manifest.Tables.Where(table => tables!.Any(wish => wish.Name == table.Name)).Sum(table => table.Rows);
+    /// <summary>The spaces of the tables and of their partitions.</summary>
+    public IReadOnlyList<uint> Spaces { get; init; } = [];
+
+    private long Wanted => point.Manifest.Tables.Where(table => Spaces.Contains(table.Id)).Sum(table => table.Rows);
 
     private IEnumerable<(string What, double Cost)> Steps()
     {

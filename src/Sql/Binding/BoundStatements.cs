@@ -77,6 +77,12 @@ public abstract class BoundStatement
     /// <summary>Relations that it touches, those inside of views included.</summary>
     public IReadOnlyList<RelationAccess> Accesses { get; set; } = [];
 
+    /// <summary>The same, and for a table in a tree of partitions also the accesses to its root and to the holders of its rows.</summary>
+    internal IReadOnlyList<RelationAccess> AllAccesses => field ??= PartitionAccesses.Expand(Accesses);
+
+    /// <summary>Those of <see cref="AllAccesses"/> whose tables are locked before the statement runs.</summary>
+    internal IReadOnlyList<RelationAccess> LockedAccesses => field ??= PartitionAccesses.Locked(AllAccesses);
+
     /// <summary>Types of $1..$n.</summary>
     public IReadOnlyList<SqlType> ParameterTypes { get; set; } = [];
 
@@ -242,8 +248,8 @@ public sealed class BoundTableSource(BoundRange range, TableDef table) : BoundLe
 {
     public TableDef Table { get; } = table;
 
-    /// <summary>The columns of its primary key, in the key's order.</summary>
-    public IEnumerable<BoundColumn> KeyColumns => Table.PrimaryIndex!.Parts.Select(part => new BoundColumn(Range, part.Ordinal, Range.Columns[part.Ordinal].Type));
+    /// <inheritdoc cref="TableDef.RowKey"/>
+    public IEnumerable<BoundColumn> KeyColumns => Table.RowKey.Select(ordinal => new BoundColumn(Range, ordinal, Range.Columns[ordinal].Type));
 
     /// <summary>For UPDATE and DELETE of a view with INSTEAD OF triggers: its rows, under the same range. Else null.</summary>
     internal BoundSubquerySource? ViewRows { get; init; }
@@ -336,6 +342,9 @@ public enum CheckKind : byte
 
     /// <summary>No condition, but the value of the generated column of that name. It is computed before all checks.</summary>
     Generated,
+
+    /// <summary>No condition, but the row id that a leaf gives to a new row.</summary>
+    RowId,
 }
 
 /// <summary>A check, bound over the statement's target range.</summary>
@@ -344,8 +353,8 @@ public sealed record BoundCheck(string Name, BoundExpression Condition)
 {
     public CheckKind Kind { get; init; }
 
-    /// <summary>The partition whose rows alone it is for; null for all rows.</summary>
-    internal Partition? Leaf { get; init; }
+    /// <summary>For a check of one leaf of a routed table: the range of the leaf's store, over which it is bound. Else null.</summary>
+    internal BoundRange? Store { get; init; }
 }
 
 /// <summary>What INSERT does when a unique key is taken.</summary>

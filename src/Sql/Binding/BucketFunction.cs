@@ -35,8 +35,8 @@ internal static class BucketFunction
     /// <summary>The system column of a table's range; null when the range is none of a sharded table.</summary>
     public static BoundCall? ColumnOf(BoundRange range, CatalogSnapshot catalog)
     {
-        if (range.Columns.Count == 0 || (range.Table?.Partition is null ? catalog.FindRelation(range.Columns[0].TableOid) : range.Table) is not TableDef { Distribution.Kind: DistributionKind.ShardedByColumns } table
-            || (table.Partition is null && !Enumerable.Range(0, table.Columns.Count).All(i => i < range.Columns.Count && range.Columns[i].TableOid == table.Oid && range.Columns[i].ColumnNumber == i + 1)))
+        if (range.Columns.Count == 0 || catalog.FindRelation(range.Columns[0].TableOid) is not TableDef { Distribution.Kind: DistributionKind.ShardedByColumns } table
+            || !Enumerable.Range(0, table.Columns.Count).All(i => i < range.Columns.Count && range.Columns[i].TableOid == table.Oid && range.Columns[i].ColumnNumber == i + 1))
         {
             return null;
         }

@@ -142,6 +142,12 @@ internal static class Conditions
         _ => ExpressionRewriter.Any(n, part => part is BoundColumn or BoundSubquery) || IsVolatile(n),
     });
 
+    /// <summary>True for a value that is the same for all rows of a range.</summary>
+    public static bool IsFixedFor(BoundExpression value, BoundRange range) =>
+        value is BoundConstant or BoundParameter
+        || (!IsVolatile(value) && !HasSubquery(value)
+            && !ExpressionRewriter.Any(value, n => n is BoundColumn c && ReferenceEquals(c.Range, range)));
+
     public static bool HasSubquery(BoundExpression e) => ExpressionRewriter.Any(e, n => n is BoundSubquery);
 
     /// <summary>True when the condition cannot be true for a row whose columns of these ranges are all NULL.</summary>

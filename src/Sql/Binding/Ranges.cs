@@ -14,9 +14,7 @@ internal static class Ranges
         for (int i = 0; i < columns.Length; i++)
         {
             ColumnDef column = relation.Columns[i];
-            int ordinal = relation is TableDef { Partition: { Parent: not null } partition } ? partition.OwnOrdinal(i) : i;
-            columns[i] = new RangeColumn(
-                column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(ordinal + 1));
+            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(i + 1));
         }
 
         return columns;

@@ -21,36 +21,12 @@ internal static class RelationLookup
         return Reached(context, name, isNewTable ? OtherOnPath(context.Catalog, name.Name, relation) ?? relation : relation);
     }
 
-    /// <summary>Returns a table as a source of rows, restricted to the named partition and with the index of INDEXED BY.</summary>
+    /// <summary>Returns a table as a source of rows, with the index of INDEXED BY. ONLY a partitioned table has no rows.</summary>
     public static BoundTableSource SourceOf(TableDef table, NamedSource named, BoundRange range) => new(range, table)
     {
         IndexedBy = FindIndexedBy(table, named.IndexedBy, named.Position),
-        Policy = RowsOf(table, named.Name, range),
+        Policy = named.Name.IsOnly && table.Partition is { IsLeaf: false } ? BoundConstant.False : null,
     };
-
-    /// <summary>
-    /// Returns the condition that selects a partition's rows from its root's space, or null for all rows. A partitioned table has no rows
-    /// of its own.
-    /// </summary>
-    private static BoundExpression? RowsOf(TableDef table, ObjectName name, BoundRange range) => table.Partition switch
-    {
-        null => null,
-        { IsLeaf: false } when name.IsOnly => new BoundConstant(Datum.False, SqlType.Bool),
-        var partition => partition.Router.Condition(partition, range),
-    };
-
-    /// <summary>Refuses column aliases (0A000) for a partition whose columns are ordered differently from its root's.</summary>
-    public static void CheckAliases(Relation relation, NamedSource source)
-    {
-        if (source.ColumnAliases.Count > 0 && relation is TableDef { Partition.Order: not null })
-        {
-            throw Error(
-                SqlStates.FeatureNotSupported,
-                $"column aliases are not supported for partition \"{relation.Name}\", "
-                    + "whose columns are ordered differently from the partitioned table's",
-                source.Position, "put the aliases on a subquery");
-        }
-    }
 
     private static TableIndex? FindIndexedBy(TableDef table, string? name, int position) =>
         name is null

@@ -94,9 +94,8 @@ internal sealed class Scope(BindingContext context, Scope? parent = null)
 
     private void AddColumns(BoundRange range)
     {
-        for (int place = 0; place < range.Columns.Count; place++)
+        for (int i = 0; i < range.Columns.Count; i++)
         {
-            int i = range.Table.OrdinalAt(place);
             RangeColumn column = range.Columns[i];
             Columns.Add(new ScopeColumn(column.Name, range.ValueOf(i), column.IsHidden, column));
         }

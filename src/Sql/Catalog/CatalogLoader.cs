@@ -76,7 +76,7 @@ internal sealed class CatalogLoader
         }
 
         loaded.Value = catalog;
-        catalog.ShareRowIds();
+        catalog.MarkRowIds();
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), rows.Extras, schema.Version)
         {
             ExtraRows = rows.ExtraRows,

@@ -40,9 +40,6 @@ internal sealed record ForeignKey(uint Space, uint Id, string Name, IReadOnlyLis
 
     public string? Comment { get; init; }
 
-    /// <summary>Not stored. The child is a partition, and this copy has its root's ordinals (<see cref="ReachedTables.InRoot"/>).</summary>
-    public bool HasRootOrdinals { get; init; }
-
     /// <summary>pg_constraint.oid.</summary>
     public uint Oid => CatalogOids.Table(Space) + 0x20000000 + Id;
 

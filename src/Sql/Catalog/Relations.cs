@@ -269,7 +269,7 @@ public sealed class TableDef : Relation
     /// <summary>PARTITION BY, with <c>range</c>, <c>list</c> or <c>hash</c> as its method; null for a table that is not partitioned.</summary>
     internal IndexDefinition? PartitionKey { get; init; }
 
-    /// <summary>Null for a table that is no partition. The space of a partition is empty (<see cref="Sql.Partition"/>).</summary>
+    /// <summary>Null for a table that is no partition.</summary>
     internal PartitionLink? PartitionLink { get; init; }
 
     /// <summary>It is partitioned, or a partition.</summary>
@@ -277,6 +277,15 @@ public sealed class TableDef : Relation
 
     /// <summary>Null for the tables of the catalog; else what one of <see cref="ReachedTables"/> stands for.</summary>
     internal Partition? Partition { get; init; }
+
+    /// <summary>True for one of <see cref="ReachedTables"/> whose rows are not in its own space, but in its <see cref="Holders"/>.</summary>
+    internal bool IsRouted => Partition is not null && Columns[^1].Name == ReachedTables.RowKeyColumn;
+
+    /// <summary>The tables whose spaces have its rows.</summary>
+    internal IReadOnlyList<TableDef> Holders => IsRouted ? Partition!.Holders : [this];
+
+    /// <summary>The ordinals of the columns by which writes and locks find a row.</summary>
+    internal IEnumerable<int> RowKey => IsRouted ? [Columns.Count - 1] : PrimaryIndex!.Parts.Select(part => part.Ordinal);
 
     public Distribution Distribution { get; init; } = Distribution.Global;
 
@@ -294,7 +303,7 @@ public sealed class TableDef : Relation
     internal IReadOnlyList<int> RoutingKey => Replicaset is null ? Distribution.Columns : [];
 
     /// <summary>What finds the place of a row when rows of the table are on several replicasets; null for a table that cannot be spread.</summary>
-    public SpreadTable? Spread => spread ??= SpreadTable.Of(this);
+    public SpreadTable? Spread => spread ??= Partition is null ? SpreadTable.Of(this) : (IsRouted ? Partition.Root : Partition.Holder).Table.Spread;
 
     private SpreadTable? spread;
 

@@ -102,16 +102,19 @@ public sealed class SpreadObstacle
 
     /// <summary>
     /// The obstacles that a user should hear of: those of permanent tables that are placed, or in tiers whose other tables are spread.
-    /// A partition stands for the root of its tree, which stores the rows.
+    /// Of a tree of partitions, only the tables that hold rows count. An obstacle that they have from their root is named once.
     /// </summary>
     /// <param name="isSpread">Is asked once for each tier, by its name.</param>
     internal static IEnumerable<SpreadObstacle> Among(
         IEnumerable<Relation> relations, CatalogSnapshot catalog, Predicate<string> isSpread) =>
         relations.OfType<TableDef>().Select(table => catalog.FindTableBySpace(table.SpaceId)).OfType<TableDef>().Distinct()
-            .Where(table => IsSharded(table) && table.PartitionLink is null && !catalog.SchemaOf(table).IsTemporary)
-            .Select(Find).OfType<SpreadObstacle>()
+            .Where(table => IsSharded(table) && catalog.HoldsRows(table) && !catalog.SchemaOf(table).IsTemporary)
+            .Select(Find).OfType<SpreadObstacle>().Select(obstacle => obstacle.AtRoot(catalog)).DistinctBy(obstacle => obstacle.table)
             .GroupBy(obstacle => obstacle.table.Replicaset is null ? obstacle.table.Tier : null)
             .Where(tier => tier.Key is null || isSpread(tier.Key)).SelectMany(tier => tier);
+
+    private SpreadObstacle AtRoot(CatalogSnapshot catalog) =>
+        catalog.PartitionOf(table) is { } partition && Find(partition.Root.Table) is { } shared && shared.cause == cause ? shared : this;
 
     private static SpreadObstacle? OfKeys(TableDef table)
     {

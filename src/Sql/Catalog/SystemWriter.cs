@@ -59,7 +59,18 @@ internal sealed class SystemWriter(Transaction transaction)
     public byte[]? Read(uint space, ReadOnlyMemory<byte> key) =>
         Lock(space, key) && transaction.TryGetLatest(space, key.Span, out ReadOnlySpan<byte> row) ? row.ToArray() : null;
 
-    public void LockTable(uint space, TableLockMode mode) => Check(transaction.LockTable(space, mode));
+    /// <summary>Gives the root of a partition, which is locked with it: readers of a tree lock only that. Null for other spaces.</summary>
+    public Func<uint, uint?>? RootOf { get; init; }
+
+    public void LockTable(uint space, TableLockMode mode)
+    {
+        if (RootOf?.Invoke(space) is { } root)
+        {
+            Check(transaction.LockTable(root, mode));
+        }
+
+        Check(transaction.LockTable(space, mode));
+    }
 
     public void Truncate(uint space) => Check(transaction.Truncate(space));
 

@@ -111,7 +111,7 @@ internal sealed class ExplainCommand(
             return;
         }
 
-        IEnumerable<Relation> used = plan.Bound.Accesses.Select(access => access.Relation);
+        IEnumerable<Relation> used = plan.Bound.AllAccesses.Select(access => access.Relation);
         SpreadObstacle[] unspread = [.. SpreadObstacle.Among(used, transaction.Catalog.Catalog, shards.SpreadsTier)];
         foreach (SpreadObstacle obstacle in unspread)
         {

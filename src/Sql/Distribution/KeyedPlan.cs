@@ -67,7 +67,7 @@ internal sealed class KeyedPlan
     public static KeyedPlan? Of(
         BoundStatement bound, PlanNode root, CatalogSnapshot catalog, Func<uint, long> rowsOf, out HomeObstacle? obstacle)
     {
-        RelationAccess[] accesses = [.. bound.Accesses.Where(access => access.Relation is not ViewDef)];
+        RelationAccess[] accesses = [.. bound.AllAccesses.Where(access => access.Relation is not ViewDef)];
         if ((obstacle = HomeObstacle.Among(accesses)) is not null)
         {
             return null;

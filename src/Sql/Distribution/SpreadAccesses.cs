@@ -15,9 +15,11 @@ internal sealed class SpreadAccesses
     /// <summary>More values of the distribution key than this are not told apart.</summary>
     private const int MostKeys = 16;
 
+    /// <param name="IsPruned">The planner has found that the statement needs no row of this partition.</param>
     /// <param name="Key">For each column of the distribution key the values that it may have, as constants and parameters; null for any.</param>
-    private sealed record Use(TableDef Table, bool NeedsView, IReadOnlyList<BoundExpression>[]? Key);
+    private sealed record Use(TableDef Table, bool NeedsView, IReadOnlyList<BoundExpression>[]? Key, bool IsPruned = false);
 
+    /// <summary>Those of one table follow each other.</summary>
     private readonly Use[] uses;
     private readonly Relation[] read;
     private readonly IShards shards;
@@ -51,7 +53,8 @@ internal sealed class SpreadAccesses
     /// <summary>Null when no table of the statement can be spread.</summary>
     public static SpreadAccesses? Of(BoundStatement bound, PlanNode root, IShards shards)
     {
-        TableDef[] tables = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Where(table => table.Spread is not null)];
+        TableDef[] tables = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
+            .SelectMany(table => table.Holders).Where(table => table.Spread is not null)];
         if (tables.Length == 0)
         {
             return null;
@@ -59,14 +62,18 @@ internal sealed class SpreadAccesses
 
         var found = new List<Use>();
         Collect(root, found);
+        ILookup<uint, Use> bySpace = found.ToLookup(use => use.Table.SpaceId);
         var uses = new List<Use>();
-        foreach (TableDef table in tables.Distinct())
+        foreach (IGrouping<uint, TableDef> same in tables.GroupBy(table => table.SpaceId))
         {
-            List<Use> own = found.FindAll(use => ReferenceEquals(use.Table, table));
-            uses.AddRange(own.Count == tables.Count(other => ReferenceEquals(other, table)) ? own : [new Use(table, true, null)]);
+            uses.AddRange(bySpace[same.Key].Count() == same.Count() ? bySpace[same.Key].Where(use => !use.IsPruned) : [new Use(same.First(), true, null)]);
         }
 
-        return new SpreadAccesses([.. uses], [.. bound.Accesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards);
+        // An UPDATE may move a row into a partition that it does not read.
+        uses.AddRange(bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>().Where(table => table.IsRouted)
+            .SelectMany(table => table.Holders).Where(table => table.Spread is not null).ExceptBy(uses.ConvertAll(use => use.Table.SpaceId), table => table.SpaceId)
+            .Select(table => new Use(table, false, null)));
+        return new SpreadAccesses([.. uses], [.. bound.AllAccesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards);
     }
 
     /// <summary>The tables that are spread now; null when there are none.</summary>
@@ -75,7 +82,7 @@ internal sealed class SpreadAccesses
         List<SpreadTable>? spread = null;
         foreach (Use use in uses)
         {
-            if (shards.IsSpread(use.Table.SpaceId) && spread?.Exists(table => table.SpaceId == use.Table.SpaceId) != true)
+            if (shards.IsSpread(use.Table.SpaceId) && spread?[^1].SpaceId != use.Table.SpaceId)
             {
                 (spread ??= []).Add(use.Table.Spread!);
             }
@@ -151,7 +158,10 @@ internal sealed class SpreadAccesses
                 uses.Add(new Use(join.Table, true, null));
                 break;
             case InsertNode or PointUpdateNode or PointDeleteNode:
-                uses.Add(new Use(((WriteNode)node).Table, false, null));
+                uses.AddRange(((WriteNode)node).Table.Holders.Select(table => new Use(table, false, null)));
+                break;
+            case PartitionScanNode scan:
+                uses.AddRange(scan.Pruning.Named.Holders.Except(scan.Holders.Select(holder => holder.Table)).Select(table => new Use(table, false, null, IsPruned: true)));
                 break;
         }
 

@@ -78,7 +78,7 @@ internal sealed class CachedPlan
     public uint[] Spaces => field ??= [.. Sizes.Select(table => table.Space)];
 
     /// <summary>Of the tables whose rows it writes or locks.</summary>
-    public uint[] LockedSpaces => field ??= [.. Bound.Accesses.Where(
+    public uint[] LockedSpaces => field ??= [.. Bound.AllAccesses.Where(
         access => access.Writes || access.Locks).Select(access => access.Relation).OfType<TableDef>().Select(table => table.SpaceId)];
 
     /// <summary>It changes rows of a user's global table.</summary>

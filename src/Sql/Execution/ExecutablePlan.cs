@@ -110,7 +110,7 @@ internal sealed record PlanProgram(
 /// </summary>
 public sealed class BulkInsert
 {
-    private readonly InsertRun run;
+    private readonly InsertingRun run;
     private readonly ExecutionContext context;
 
     /// <param name="plan">A compiled INSERT of one row whose values are parameters (and defaults).</param>
@@ -127,7 +127,7 @@ public sealed class BulkInsert
         context.Start(program.Cells, program.Locals, program.States);
         context.PendingTriggers = triggers;
         this.context = context;
-        run = program.Write?.Invoke(context) as InsertRun ?? throw new InvalidOperationException("the plan is not an INSERT");
+        run = program.Write?.Invoke(context) as InsertingRun ?? throw new InvalidOperationException("the plan is not an INSERT");
     }
 
     /// <summary>Rows added so far.</summary>

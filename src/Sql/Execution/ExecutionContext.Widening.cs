@@ -17,7 +17,7 @@ public sealed partial class ExecutionContext
 
         foreach ((TableDef table, int ordinal) in outgrown)
         {
-            if (WidenedColumns.Add(Transaction, table.SpaceId, ordinal))
+            if (WidenedColumns.Add(Transaction, table, ordinal))
             {
                 Evaluation.ColumnWidened?.Invoke(table, ordinal);
             }

@@ -14,7 +14,7 @@ internal sealed partial class PlanCompiler
             UpdateNode update => (TriggerKind.Update, update.Assignments, update.KeySlots),
             _ => (TriggerKind.Delete, Enumerable.Empty<BoundAssignment>(), ((DeleteNode)node).KeySlots),
         };
-        CheckShape[] checks = [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition)))];
+        CheckShape[] checks = Checks(node);
         var shape = new InsteadOfShape(TableTriggers.Of(node.Table)!, kind, Node(node.Children[0]), old?.ToArray(), Assignments(values), checks, Returning(node));
         return context => new InsteadOfRun(shape, context);
     }

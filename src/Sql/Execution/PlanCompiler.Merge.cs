@@ -9,25 +9,21 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, WriteRun> Merge(MergeNode merge)
     {
         CompiledNode source = Node(merge.Source);
-        MergeClauseShape[] clauses = [.. merge.Clauses.Select(clause => MergeClause(merge, clause, source))];
-        var shape = new MergeShape(Target(merge), source, [.. merge.KeySlots], clauses);
+        var locator = new RowLocator(merge.Table, [.. merge.KeySlots]);
+        var shape = new MergeShape(source, locator, [.. merge.Clauses.Select(clause => MergeClause(merge, clause, source, locator))]);
         return context => new MergeRun(shape, context);
     }
 
-    private MergeClauseShape MergeClause(MergeNode merge, BoundMergeClause clause, CompiledNode source)
+    private MergeClauseShape MergeClause(MergeNode merge, BoundMergeClause clause, CompiledNode source, RowLocator locator)
     {
-        WriteTarget target = Target(merge with { Checks = clause.Checks });
+        WriteNode node = merge with { Checks = clause.Checks };
         AssignmentShape[] assignments = Assignments(clause.Assignments);
-        Evaluator? condition = Optional(clause.Condition);
-        if (clause.Action == MergeAction.Insert)
+        Func<ExecutionContext, WriteRun>? begin = clause.Action switch
         {
-            var insert = new InsertShape(target, null, [.. assignments.Select(assignment => assignment.Value)], ConflictAction.Fail, null, [], null, []);
-            return new MergeClauseShape(clause.IsMatched, condition, context => new InsertRun(insert, context));
-        }
-
-        RowDecoder? whole = target.HasChecks ? RowDecoder.InPlace(merge.Table, Enumerable.Range(0, target.Width)) : null;
-        var change = new ChangeShape(target, source, [.. merge.KeySlots], false, assignments, [], whole);
-        return new MergeClauseShape(
-            clause.IsMatched, condition, context => clause.Action == MergeAction.Nothing ? null : new ChangeRun(change, clause.Action == MergeAction.Delete, context));
+            MergeAction.Nothing => null,
+            MergeAction.Insert => Insert(node, new InsertedRows(null, [.. assignments.Select(assignment => assignment.Value)])),
+            _ => Change(node, new ChangedRowsShape(source, locator, clause.Action == MergeAction.Delete, assignments)),
+        };
+        return new MergeClauseShape(clause.IsMatched, Optional(clause.Condition), context => begin?.Invoke(context));
     }
 }

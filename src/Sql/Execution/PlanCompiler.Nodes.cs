@@ -328,6 +328,14 @@ internal sealed partial class PlanCompiler
         return context => new AppendSource(Array.ConvertAll(inputs, input => input.Open(context)));
     }
 
+    private Func<ExecutionContext, RowSource> PartitionScan(PartitionScanNode scan)
+    {
+        CompiledNode[] inputs = [.. scan.Inputs.Select(Node)];
+        var choice = new ChosenInputs(scan, Expressions(scan.Operands));
+        SortOrder? order = scan.Order.Count == 0 ? null : new SortOrder(SortKeys(scan.Order));
+        return context => new PartitionSource(inputs, choice, order, context);
+    }
+
     private Func<ExecutionContext, RowSource> SetOperation(SetOperationNode operation)
     {
         CompiledNode left = Node(operation.Left);

@@ -18,9 +18,9 @@ internal sealed partial class PlanCompiler
             case InsertNode insert:
                 return Insert(insert);
             case UpdateNode update:
-                return Update(update);
+                return Change(update, update.Source, update.KeySlots, update.Assignments);
             case DeleteNode delete:
-                return Delete(delete);
+                return Change(delete, delete.Source, delete.KeySlots, null);
             case MergeNode merge:
                 return Merge(merge);
             case PointUpdateNode update:
@@ -41,30 +41,40 @@ internal sealed partial class PlanCompiler
 
     private Evaluator[] Returning(WriteNode node) => Expressions(node.Returning.Select(output => output.Expression));
 
+    private CheckShape[] Checks(WriteNode node) =>
+        [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition), check.Store?.Table!.Partition))];
+
     private WriteTarget Target(WriteNode node) =>
-        new(node.Table, [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition), check.Leaf))], Route(node.Table));
+        new(node.Table, Checks(node), node.Table.Partition is { } leaf ? new LeafBound(leaf, Route(leaf), null) : null);
 
-    /// <summary>Null for a table that is in no tree of partitions.</summary>
-    private PartitionRoute? Route(TableDef table)
-    {
-        if (table.Partition is not { } partition)
-        {
-            return null;
-        }
+    private RoutedTarget RoutedTarget(WriteNode node) => new(node.Table, Checks(node), Route(node.Table.Partition!));
 
-        // a row that comes into another leaf is checked as a whole
-        slotTrace?.UnionWith(Enumerable.Range(0, table.Columns.Count));
-        return new PartitionRoute(partition, Expressions(partition.Router.Keys(column => new BoundSlot(column.Column, column.Type))));
-    }
+    private PartitionRoute Route(Partition named) => new(named, Expressions(named.RouteKeys()));
 
     private AssignmentShape[] Assignments(IEnumerable<BoundAssignment> assignments) =>
         [.. assignments.OrderBy(assignment => assignment.Ordinal).Select(assignment => new AssignmentShape(assignment.Ordinal, Expression(assignment.Value)))];
 
     private Func<ExecutionContext, WriteRun> Insert(InsertNode insert)
     {
-        var shape = new InsertShape(
-            Target(insert), insert.Source is OneRowNode ? null : Node(insert.Source), Expressions(insert.Values), insert.Conflict.Action, insert.Conflict.Index,
-            Assignments(insert.Conflict.Assignments), Optional(insert.Conflict.Where), Returning(insert));
+        return Insert(insert, new InsertedRows(insert.Source is OneRowNode ? null : Node(insert.Source), Expressions(insert.Values))
+        {
+            Action = insert.Conflict.Action,
+            Arbiter = insert.Conflict.Index,
+            Assignments = Assignments(insert.Conflict.Assignments),
+            Where = Optional(insert.Conflict.Where),
+            Returning = Returning(insert),
+        });
+    }
+
+    private Func<ExecutionContext, WriteRun> Insert(WriteNode node, InsertedRows rows)
+    {
+        if (node.Table.IsRouted)
+        {
+            var routed = new RoutedInsertShape(RoutedTarget(node), rows);
+            return context => new RoutedInsertRun(routed, context);
+        }
+
+        var shape = new InsertShape(Target(node), rows);
         return context => new InsertRun(shape, context);
     }
 
@@ -74,28 +84,31 @@ internal sealed partial class PlanCompiler
         StackGuard.Check();
         return source switch
         {
-            TableScanNode or FragmentNode => false,
+            TableScanNode or FragmentNode or PartitionScanNode => false,
             FilterNode or ProjectNode or SortNode or TopNNode or LimitNode or MaterialiseNode => MayRepeat(source.Children[0]),
             _ => true,
         };
     }
 
-    private Func<ExecutionContext, WriteRun> Update(UpdateNode update)
-    {
-        WriteTarget target = Target(update);
-        var shape = new ChangeShape(
-            target, Node(update.Source), [.. update.KeySlots], MayRepeat(update.Source), Assignments(update.Assignments), Returning(update),
-            target.HasChecks || update.Returning.Count > 0 ? RowDecoder.InPlace(update.Table, Enumerable.Range(0, target.Width)) : null);
-        return context => new ChangeRun(shape, false, context);
-    }
+    /// <param name="assignments">Null for DELETE.</param>
+    private Func<ExecutionContext, WriteRun> Change(
+        WriteNode node, PlanNode source, IReadOnlyList<int> keySlots, IReadOnlyList<BoundAssignment>? assignments) =>
+        Change(node, new ChangedRowsShape(Node(source), new RowLocator(node.Table, [.. keySlots]), assignments is null, Assignments(assignments ?? []))
+        {
+            MayRepeat = MayRepeat(source),
+            Returning = Returning(node),
+        });
 
-    private Func<ExecutionContext, WriteRun> Delete(DeleteNode delete)
+    private Func<ExecutionContext, WriteRun> Change(WriteNode node, ChangedRowsShape rows)
     {
-        WriteTarget target = Target(delete);
-        var shape = new ChangeShape(
-            target, Node(delete.Source), [.. delete.KeySlots], MayRepeat(delete.Source), [], Returning(delete),
-            delete.Returning.Count > 0 ? RowDecoder.InPlace(delete.Table, Enumerable.Range(0, target.Width)) : null);
-        return context => new ChangeRun(shape, true, context);
+        if (node.Table.IsRouted)
+        {
+            var routed = new RoutedChangeShape(RoutedTarget(node), rows);
+            return context => new RoutedChangeRun(routed, context);
+        }
+
+        var shape = new ChangeShape(Target(node), rows);
+        return context => new ChangeRun(shape, context);
     }
 
     private Func<ExecutionContext, WriteRun> PointUpdate(PointUpdateNode update) =>
@@ -127,7 +140,7 @@ internal sealed partial class PlanCompiler
             (RowLockWait.SkipLocked, TopNNode top) => (new SortNode(top.Input, top.Keys), top.Count, top.Offset),
             _ => (rows.Input, null, null),
         };
-        LockShape[] targets = [.. rows.Targets.Select(target => new LockShape(new WriteTarget(target.Table, []), [.. target.KeySlots]))];
+        RowLocator[] targets = [.. rows.Targets.Select(target => new RowLocator(target.Table, [.. target.KeySlots]))];
         return new LockRowsShape(Node(input), targets, rows.Wait, rows.OutputCount, Optional(count), Optional(offset)) { Mode = rows.Mode };
     }
 

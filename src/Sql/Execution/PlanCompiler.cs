@@ -111,6 +111,7 @@ internal sealed partial class PlanCompiler
         NestedLoopJoinNode join => NestedLoop(join),
         IndexLookupJoinNode join => IndexLookup(join),
         AppendNode append => Append(append),
+        PartitionScanNode scan => PartitionScan(scan),
         SetOperationNode operation => SetOperation(operation),
         WithNode with => With(with),
         CteScanNode scan => CteScan(scan),

@@ -10,6 +10,9 @@ public interface ISequenceAccess
     /// <summary>nextval: 42P01 for an unknown sequence, 42809 when the relation is none, 2200H at its end.</summary>
     long NextValue(uint sequenceOid);
 
+    /// <summary>As <see cref="NextValue"/>, for the hidden row id of a partition. No privilege is needed.</summary>
+    long NextRowId(uint sequenceOid);
+
     /// <summary>currval: 55000 before the first nextval of the session.</summary>
     long CurrentValue(uint sequenceOid);
 

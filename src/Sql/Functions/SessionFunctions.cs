@@ -82,7 +82,7 @@ internal static class SessionFunctions
         return value;
     }
 
-    private static ISequenceAccess Sequences(EvaluationContext context) => context.Sequences ?? throw Unavailable("sequences");
+    public static ISequenceAccess Sequences(EvaluationContext context) => context.Sequences ?? throw Unavailable("sequences");
 
     private static void AddNulls(FunctionBuilder builder)
     {

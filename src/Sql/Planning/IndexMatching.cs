@@ -90,12 +90,7 @@ internal static class IndexMatching
         Conditions.Bare(e) is BoundColumn column && ReferenceEquals(column.Range, range) ? column : null;
 
     public static bool IsFixed(BoundExpression value, BoundRange range, BoundColumn column) =>
-        value.Type.Kind == column.Type.Kind && IsFixedAnyKind(value, range);
-
-    public static bool IsFixedAnyKind(BoundExpression value, BoundRange range) =>
-        value is BoundConstant or BoundParameter
-        || (!Conditions.IsVolatile(value) && !Conditions.HasSubquery(value)
-            && !ExpressionRewriter.Any(value, n => n is BoundColumn c && ReferenceEquals(c.Range, range)));
+        value.Type.Kind == column.Type.Kind && Conditions.IsFixedFor(value, range);
 
     /// <summary>
     /// True when an index gives the wished order, forwards or in reverse. Parts that an equality fixes may be passed over. In an

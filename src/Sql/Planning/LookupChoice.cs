@@ -20,7 +20,7 @@ internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IRe
     private const double StartCost = 30, CandidateCost = 4;
 
     /// <summary>As in PostgreSQL, searches are not used under row-level security. Their time would tell of hidden rows.</summary>
-    public (SearchKey Key, IndexExpressions Own)[] Keys { get; } = table.Policy is not null && table.Table.RowSecurity.IsEnabled ? []
+    public (SearchKey Key, IndexExpressions Own)[] Keys { get; } = table.Policy is not null ? []
         : [.. SearchKey.Of(table.Table).Select(key => (key, key.Expressions.Over(table.Range).Map(NormalForm.Of)))];
 
     public static bool MayApply(BoundTableSource table, IReadOnlyList<BoundExpression> conditions) =>
@@ -122,7 +122,7 @@ internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IRe
 
     private Choice? Search(BoundExpression value, string? sign, BoundExpression operand, IReadOnlyList<BoundExpression> known)
     {
-        if (sign is null || !IndexMatching.IsFixedAnyKind(operand, table.Range))
+        if (sign is null || !Conditions.IsFixedFor(operand, table.Range))
         {
             return null;
         }

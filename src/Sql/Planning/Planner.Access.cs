@@ -9,9 +9,16 @@ public sealed partial class Planner
 {
     private const double RowCost = 1, FilterCost = 0.1;
 
+    private PartitionCosts Partitions => field ??= new PartitionCosts(this, estimateRows);
+
     /// <summary>The best access to a table under conditions that read no other unit.</summary>
-    private Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
+    internal Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
     {
+        if (StackGuard.Checked(table).Table.IsRouted)
+        {
+            return Partitions.AccessOf(table, conditions, wish);
+        }
+
         Access best = ChooseTreeAccess(table, conditions, wish);
         if (best.IsPoint || !LookupChoice.MayApply(table, conditions))
         {
@@ -64,42 +71,6 @@ public sealed partial class Planner
 
         double kept = Math.Min(passing, wish.Limit);
         return passing * Math.Log2(Math.Max(2, kept)) * 0.3;
-    }
-
-    /// <summary>Conditions of the form column op value, where the value is the same for all rows of the scan.</summary>
-    private List<ColumnTerm> ColumnTerms(BoundRange range, IReadOnlyList<BoundExpression> conditions)
-    {
-        var terms = new List<ColumnTerm>(conditions.Count);
-        foreach (BoundExpression condition in conditions)
-        {
-            AddImpliedBounds(condition, range, terms);
-            switch (condition)
-            {
-                case BoundComparison { Operator: not ComparisonOperator.NotEqual } c:
-                    if (OwnColumn(c.Left, range) is { } left && IsFixed(c.Right, range, left))
-                    {
-                        terms.Add(new ColumnTerm(left.Column, c.Operator, c.Right, null, false, condition));
-                    }
-                    else if (OwnColumn(c.Right, range) is { } right && IsFixed(c.Left, range, right))
-                    {
-                        terms.Add(new ColumnTerm(right.Column, Conditions.Flip(c.Operator), c.Left, null, false, condition));
-                    }
-
-                    break;
-                case BoundInList { Negated: false } list when OwnColumn(list.Operand, range) is { } column && list.Items.All(i => IsFixed(i, range, column)):
-                    terms.Add(new ColumnTerm(column.Column, ComparisonOperator.Equal, list.Operand, list.Items, false, condition));
-                    break;
-                case BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } any
-                    when OwnColumn(any.Left, range) is { } column && any.Array.Type.Element!.Kind == column.Type.Kind && IsFixedAnyKind(any.Array, range):
-                    terms.Add(new ColumnTerm(column.Column, ComparisonOperator.Equal, any.Array, null, true, condition));
-                    break;
-                case BoundColumn { Type: var type } flag when type == SqlType.Bool && ReferenceEquals(flag.Range, range):
-                    terms.Add(new ColumnTerm(flag.Column, ComparisonOperator.Equal, BoundConstant.True, null, false, condition));
-                    break;
-            }
-        }
-
-        return terms;
     }
 
     private Access IndexAccess(
@@ -198,6 +169,11 @@ public sealed partial class Planner
     private Built BuildScan(Unit unit, Access access)
     {
         BoundTableSource table = unit.Table!;
+        if (table.Table.IsRouted)
+        {
+            return new PartitionScanPlan(this, table, unit.Local, UsedOrdinals(table.Range)).Build(access.Wish, new(unit.Rows, access.Cost));
+        }
+
         var rest = new List<BoundExpression>(unit.Local.Count);
         foreach (BoundExpression condition in unit.Local)
         {
@@ -239,7 +215,7 @@ public sealed partial class Planner
         return conditions.Count(guards.Contains);
     }
 
-    private TableScanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)
+    internal TableScanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)
     {
         var empty = new Layout(0);
         IndexRange range = access.Range.Map(e => Translate(e, empty));

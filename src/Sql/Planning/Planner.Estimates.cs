@@ -25,16 +25,25 @@ public sealed partial class Planner
             return null;
         }
 
-        if (!statisticsOf.TryGetValue(table.SpaceId, out TableStatistics? statistics))
+        (TableDef Table, int Ordinal)? sampled =
+            table.IsRouted ? Partitions.SampleOf(table, column.Column) : (table.Partition?.Table ?? table, column.Column);
+        if (sampled is not { } own)
         {
-            statisticsOf[table.SpaceId] = statistics = Statistics(table);
+            return null;
         }
 
-        return statistics.Column(column.Column);
+        if (!statisticsOf.TryGetValue(own.Table.SpaceId, out TableStatistics? statistics))
+        {
+            statisticsOf[own.Table.SpaceId] = statistics = Statistics(own.Table);
+        }
+
+        return statistics.Column(own.Ordinal);
     }
 
+    internal void UseStatistics(BoundTableSource table) => tableOf[table.Range] = table;
+
     /// <summary>Share of the rows that pass all conditions. They count as independent, but for the bounds of one column.</summary>
-    private double ShareOf(IEnumerable<BoundExpression> conditions, double rows)
+    internal double ShareOf(IEnumerable<BoundExpression> conditions, double rows)
     {
         double share = 1;
         var bounds = new Dictionary<ColumnStatistics, (double Above, double Below)>();

@@ -28,9 +28,6 @@ public sealed partial class Planner
         public LookupKey? Lookup { get; init; }
     }
 
-    /// <summary>A way into a table by values of another row.</summary>
-    private sealed record LookupKey(TableIndex Index, IReadOnlyList<BoundExpression> Key, IReadOnlyList<BoundExpression> Answered, double Rows);
-
     private FromPlan JoinUnits(Block block, List<Conjunct> conjuncts, OrderWish? wish)
     {
         int count = block.Units.Count;
@@ -61,8 +58,8 @@ public sealed partial class Planner
         }
         else
         {
-            unit.BaseRows = Math.Max(1, estimateRows(unit.Table.Table.SpaceId));
-            unit.Rows = Math.Max(1, Math.Min(access.Scanned, unit.BaseRows * ShareOf(unit.Local, unit.BaseRows)));
+            unit.BaseRows = Math.Max(1, Partitions.RowsOf(unit.Table.Table));
+            unit.Rows = access.Passing ?? Math.Max(1, Math.Min(access.Scanned, unit.BaseRows * ShareOf(unit.Local, unit.BaseRows)));
         }
 
         return new JoinPath(null, index, JoinMethod.Scan, access, [], 1L << index, unit.Rows, access.Cost, access.IsOrdered);
@@ -236,7 +233,7 @@ public sealed partial class Planner
 
     /// <summary>Cost of finding the rows of a table by an index for each of some other rows.</summary>
     private double LookupCost(BoundTableSource table, LookupKey lookup, double times) =>
-        times * (DescentCost + (lookup.Rows * RowCost) + (isSpread?.Invoke(table.Table.SpaceId) == true ? RoundTripCost : 0));
+        times * ((lookup.Rows * RowCost) + (lookup.Probes * (DescentCost + (isSpread is not null && IsSpread(table) ? RoundTripCost : 0))));
 
     private static double LoopUnitCost(Unit unit) => unit.Requires != 0 ? unit.Cost : unit.Rows * LoopCost;
 
@@ -284,8 +281,13 @@ public sealed partial class Planner
         Mentions(e, ranges) && !ExpressionRewriter.Any(e, n => n is BoundColumn c && !ranges.Contains(c.Range));
 
     /// <summary>The index whose leading parts the conditions fix best, by values that do not read the table itself.</summary>
-    private LookupKey? FindLookup(BoundTableSource table, List<BoundExpression> conditions, double rows)
+    internal LookupKey? FindLookup(BoundTableSource table, List<BoundExpression> conditions, double rows)
     {
+        if (StackGuard.Checked(table).Table.IsRouted)
+        {
+            return Partitions.FindLookup(table, conditions);
+        }
+
         List<ColumnTerm> terms = IndexTerms(table, conditions);
         LookupKey? best = null;
         foreach (TableIndex index in table.Table.Indexes)
@@ -351,6 +353,11 @@ public sealed partial class Planner
     private Built BuildLookup(Built left, Unit unit, LookupKey lookup, JoinKind kind, IReadOnlyList<BoundExpression> conditions)
     {
         BoundTableSource table = unit.Table!;
+        if (table.Table.IsRouted)
+        {
+            return BuildRangeJoin(left, unit, ChooseAccess(table, [.. unit.Local, .. conditions], null), kind, conditions);
+        }
+
         var rest = new List<BoundExpression>();
         foreach (BoundExpression condition in (IEnumerable<BoundExpression>)[.. unit.Local, .. conditions])
         {

@@ -15,7 +15,7 @@ public sealed partial class Planner
     /// <summary>What the conditions say about the columns of a table, and about its key fields.</summary>
     private List<ColumnTerm> IndexTerms(BoundTableSource table, IReadOnlyList<BoundExpression> conditions)
     {
-        List<ColumnTerm> terms = ColumnTerms(table.Range, conditions);
+        List<ColumnTerm> terms = ColumnTerms.Of(table.Range, conditions);
         foreach (TableIndex index in table.Table.ComputedIndexes.Where(index => index.IsUsable))
         {
             IndexExpressions own = ExpressionsOf(table, index);
@@ -38,19 +38,13 @@ public sealed partial class Planner
     {
         if (!(indexExpressions ??= []).TryGetValue((index, table.Range), out IndexExpressions? own))
         {
-            own = index.Expressions!.Value.Over(table.Range);
-            if (table.Table.Partition is { } partition && IndexShapes.ListsLeavesOf(index, partition))
-            {
-                own = own with { Predicate = own.Predicate is BoundAnd both ? Conditions.Join([.. both.Operands.Skip(1)]) : null };
-            }
-
-            indexExpressions[(index, table.Range)] = own = own.Map(NormalForm.Of);
+            indexExpressions[(index, table.Range)] = own = index.Expressions!.Value.Over(table.Range).Map(NormalForm.Of);
         }
 
         return own;
     }
 
-    private void NoteParameters(IEnumerable<BoundExpression> parts, IEnumerable<BoundExpression> written)
+    internal void NoteParameters(IEnumerable<BoundExpression> parts, IEnumerable<BoundExpression> written)
     {
         foreach (BoundExpression part in parts.Where(part => ExpressionRewriter.Any(part, node => node is BoundConstant { Value.Kind: not Core.DatumKind.Bool })))
         {
@@ -63,7 +57,7 @@ public sealed partial class Planner
     {
         if (index.IsPartial)
         {
-            terms.AddRange(ColumnTerms(table.Range, [table.Range.ValueOf(index.Parts[0].Ordinal)]));
+            terms.AddRange(ColumnTerms.Of(table.Range, [table.Range.ValueOf(index.Parts[0].Ordinal)]));
         }
 
         foreach (BoundExpression condition in conditions)
@@ -75,7 +69,7 @@ public sealed partial class Planner
                 BoundQuantified any => any with { Left = Field(any.Left) },
                 _ => condition,
             };
-            terms.AddRange(ColumnTerms(table.Range, [overFields]).Where(term => table.Table.Columns[term.Ordinal].IsKeyField)
+            terms.AddRange(ColumnTerms.Of(table.Range, [overFields]).Where(term => table.Table.Columns[term.Ordinal].IsKeyField)
                 .Select(term => ReferenceEquals(term.Source, overFields) ? term with { Source = condition } : term));
         }
 

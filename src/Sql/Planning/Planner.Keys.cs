@@ -13,7 +13,8 @@ public sealed partial class Planner
         StackGuard.Check();
         return source switch
         {
-            BoundTableSource table => isSpread?.Invoke(table.Table.SpaceId) ?? (IsForOwner && table.Table.Spread is not null),
+            BoundTableSource { Table: var table } when isSpread is null => IsForOwner && table.Spread is not null,
+            BoundTableSource { Table: var table } => table.Holders.Any(holder => isSpread(holder.SpaceId)),
             BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
             _ => false,
         };

@@ -32,7 +32,7 @@ public sealed partial class Planner
         }
 
         List<BoundExpression> ties = terms.FindAll(term => ExpressionRewriter.Any(term, IsForeign));
-        if (ties.Count == 0 || !ties.TrueForAll(tie => IsHashable(tie, ranges)) || (from is BoundTableSource table && FindLookup(table, terms, estimateRows(table.Table.SpaceId)) is not null))
+        if (ties.Count == 0 || !ties.TrueForAll(tie => IsHashable(tie, ranges)) || (from is BoundTableSource table && FindLookup(table, terms, Partitions.RowsOf(table.Table)) is not null))
         {
             return null;
         }

@@ -187,9 +187,8 @@ public sealed partial class Planner
         foreach (BoundTableSource table in query.LockedTables)
         {
             var slots = new List<int>();
-            foreach (IndexPart part in table.Table.PrimaryIndex!.Parts)
+            foreach (BoundColumn key in table.KeyColumns)
             {
-                var key = new BoundColumn(table.Range, part.Ordinal, table.Range.Columns[part.Ordinal].Type);
                 int place = targets.FindIndex(t => t.Expression.Equals(key));
                 if (place < 0)
                 {

@@ -11,39 +11,6 @@ public sealed partial class Planner
     /// <summary>A smaller table is read whole rather than by the values of a subquery.</summary>
     private const int LeastRowsToProbe = 1000;
 
-    /// <summary>Adds bounds that a condition implies. They do not answer it: it stays as a filter.</summary>
-    private static void AddImpliedBounds(BoundExpression condition, BoundRange range, List<ColumnTerm> terms)
-    {
-        if (condition is BoundComparison { Operator: > ComparisonOperator.NotEqual, Left: BoundRow { Names: null } left, Right: BoundRow { Names: null } right } rows)
-        {
-            AddRowBound(left, rows.Operator, right, range, terms);
-            AddRowBound(right, Conditions.Flip(rows.Operator), left, range, terms);
-        }
-
-        foreach (BoundComparison bound in DateBounds.Of(condition))
-        {
-            if (OwnColumn(bound.Left, range) is { } column && IsFixed(bound.Right, range, column))
-            {
-                terms.Add(new ColumnTerm(column.Column, bound.Operator, bound.Right, null, false, bound));
-            }
-        }
-    }
-
-    private static void AddRowBound(BoundRow columns, ComparisonOperator op, BoundRow values, BoundRange range, List<ColumnTerm> terms)
-    {
-        (int Ordinal, BoundExpression Value)[] pairs = [.. columns.Fields.Zip(values.Fields)
-            .TakeWhile(pair => OwnColumn(pair.First, range) is { } column && IsFixed(pair.Second, range, column))
-            .Select(pair => (OwnColumn(pair.First, range)!.Column, pair.Second))];
-        if (pairs.Length > 0)
-        {
-            op = op >= ComparisonOperator.Greater ? ComparisonOperator.GreaterOrEqual : ComparisonOperator.LessOrEqual;
-            var first = new BoundComparison(op, columns.Fields[0], pairs[0].Value);
-
-            // in front, because the first bound of a column is taken and this one says more than a plain one
-            terms.Insert(0, new ColumnTerm(pairs[0].Ordinal, op, pairs[0].Value, null, false, first) { Further = pairs[1..] });
-        }
-    }
-
     /// <summary>Values of a row comparison for the parts behind <paramref name="part"/>, as far as they run in its direction.</summary>
     private static BoundExpression[] FurtherValues(ColumnTerm term, TableIndex index, int part) =>
         [.. (term.Further ?? []).Zip(index.Parts.Skip(part + 1))
@@ -69,7 +36,8 @@ public sealed partial class Planner
         unit.Local.AddRange(conditions);
         unit.Rows = Math.Min(unit.Rows, access.Scanned);
         (Built right, IReadOnlyList<OuterBinding> bindings) = PlanInner(() => BuildScan(unit, access), left.Layout);
-        return new Built(new NestedLoopJoinNode(left.Node, right.Node, kind, null, bindings), Layout.Join(left.Layout, right.Layout));
+        Layout layout = kind is JoinKind.Semi or JoinKind.Anti ? left.Layout : Layout.Join(left.Layout, right.Layout);
+        return new Built(new NestedLoopJoinNode(left.Node, right.Node, kind, null, bindings), layout);
     }
 
     /// <summary>Gives each table what an OR over several says of it alone. Returns the share of the joined rows that these filters leave.</summary>
@@ -84,7 +52,7 @@ public sealed partial class Planner
                 Unit unit = block.Units[i];
                 CountColumns(filter);
                 Conditions.Split(filter, unit.Local);
-                share *= ShareOf([filter], unit.Table is null ? 100 : estimateRows(unit.Table.Table.SpaceId));
+                share *= ShareOf([filter], unit.Table is null ? 100 : Partitions.RowsOf(unit.Table.Table));
             }
         }
 
@@ -118,7 +86,7 @@ public sealed partial class Planner
         Conditions.Bare(operand) is BoundColumn column && block.UnitOf.TryGetValue(column.Range, out int unit)
         && block.Units[unit].Table is { } source && !IsSpread(source)
         && source.Table.Indexes.Any(index => index.IsUsable && index.Parts[0].Ordinal == column.Column)
-        && estimateRows(source.Table.SpaceId) >= LeastRowsToProbe
+        && Partitions.RowsOf(source.Table) >= LeastRowsToProbe
         && MaskOf(subquery with { Left = [], Condition = null }, block) == 0 && !Conditions.IsVolatile(subquery);
 
     /// <summary>False where a semi-join does better: it need not read all of a single table.</summary>
@@ -131,7 +99,7 @@ public sealed partial class Planner
 
         var terms = new List<BoundExpression>();
         Conditions.Split(select.Where, terms);
-        double outerRows = estimateRows(tableOf[((BoundColumn)Conditions.Bare(column)).Range].Table.SpaceId), innerRows = estimateRows(inner.Table.SpaceId);
+        double outerRows = Partitions.RowsOf(tableOf[((BoundColumn)Conditions.Bare(column)).Range].Table), innerRows = Partitions.RowsOf(inner.Table);
         outerRows *= ShareOf(block.Terms.Where(term => long.PopCount(MaskOf(term, block)) == 1 && !Conditions.HasSubquery(term)), outerRows);
         double probe = DescentCost + RowCost;
         return innerRows * ShareOf(terms, innerRows) * probe < outerRows && ChooseAccess(inner, terms, null).Cost < outerRows * probe;

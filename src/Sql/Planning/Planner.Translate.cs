@@ -22,7 +22,7 @@ public sealed partial class Planner
     }
 
     /// <summary>The expression over rows of a layout.</summary>
-    private BoundExpression Translate(BoundExpression e, Layout layout)
+    internal BoundExpression Translate(BoundExpression e, Layout layout)
     {
         StackGuard.Check();
         if (e is BoundConstant or BoundParameter)

@@ -53,9 +53,9 @@ public sealed partial class Planner
         lockedTables = [.. lockedTables, .. query.LockedTables];
         foreach (BoundTableSource table in query.LockedTables)
         {
-            foreach (IndexPart part in table.Table.PrimaryIndex!.Parts)
+            foreach (BoundColumn key in table.KeyColumns)
             {
-                CountColumn(new BoundColumn(table.Range, part.Ordinal, table.Range.Columns[part.Ordinal].Type), 1);
+                CountColumn(key, 1);
             }
         }
 

@@ -115,7 +115,7 @@ public sealed partial class Planner
                 CollectExpression(checks[i].Condition);
             }
 
-            result[i] = checks[i] with { Condition = Translate(checks[i].Condition, row) };
+            result[i] = checks[i] with { Condition = Translate(checks[i].Condition, checks[i].Store is { } store ? TableLayout(store) : row) };
         }
 
         return result;
@@ -125,14 +125,14 @@ public sealed partial class Planner
     private (BoundExpression[] Key, BoundExpression? Filter)? PointKey(BoundTableSource target, BoundSource? from, BoundExpression? where)
     {
         // it locks the row before it looks at it: nobody locks what policies hide
-        if (hasWritingCtes || target.Policy is not null || from is not null || where is null || target.Table.PrimaryIndex is not { IsUsable: true } primary || target.IndexedBy is not null)
+        if (hasWritingCtes || target.Table.IsRouted || target.Policy is not null || from is not null || where is null || target.Table.PrimaryIndex is not { IsUsable: true } primary || target.IndexedBy is not null)
         {
             return null;
         }
 
         var conditions = new List<BoundExpression>();
         Conditions.Split(where, conditions);
-        List<ColumnTerm> terms = ColumnTerms(target.Range, conditions);
+        List<ColumnTerm> terms = ColumnTerms.Of(target.Range, conditions);
         var key = new BoundExpression[primary.Parts.Count];
         for (int i = 0; i < key.Length; i++)
         {
@@ -208,7 +208,7 @@ public sealed partial class Planner
             return PlanViewSource(target, others, where, returning);
         }
 
-        BoundColumn[] keys = target.Table.PrimaryIndex!.Parts.Select(p => new BoundColumn(target.Range, p.Ordinal, target.Range.Columns[p.Ordinal].Type)).ToArray();
+        BoundColumn[] keys = [.. target.KeyColumns];
         foreach (BoundColumn key in keys)
         {
             CountColumn(key, 1);

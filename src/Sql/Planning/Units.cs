@@ -85,4 +85,17 @@ internal sealed record Access
 
     /// <summary>Rows come in the wished order.</summary>
     public bool IsOrdered { get; init; }
+
+    /// <summary>Of a routed table whose rows are ordered: that order.</summary>
+    public OrderWish? Wish { get; init; }
+
+    /// <summary>Of a routed table: the rows that pass all conditions.</summary>
+    public double? Passing { get; init; }
+}
+
+/// <summary>A way into a table by values of another row.</summary>
+internal sealed record LookupKey(TableIndex Index, IReadOnlyList<BoundExpression> Key, IReadOnlyList<BoundExpression> Answered, double Rows)
+{
+    /// <summary>The number of trees that one lookup searches.</summary>
+    public double Probes { get; init; } = 1;
 }

@@ -8,6 +8,7 @@ internal static class NodeExpressions
     {
         OneRowNode or EmptyNode or DistinctNode or LockRowsNode or MaterialiseNode => [],
         AppendNode or SetOperationNode or WithNode or CteScanNode or RecursiveUnionNode => [],
+        PartitionScanNode scan => [.. scan.Operands, .. Of(scan.Order)],
         ValuesNode values => values.Rows.SelectMany(row => row),
         FunctionScanNode scan => scan.Functions.SelectMany(function => function.Arguments.Append(function.Scalar)),
         FilterNode filter => [filter.Condition],

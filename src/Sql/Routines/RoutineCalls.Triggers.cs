@@ -35,7 +35,7 @@ internal sealed partial class RoutineCalls
     /// <summary>Runs the trigger's function; gives the row that it returns, or NULL.</summary>
     public Datum Fire(TriggerEvent cause)
     {
-        (StoredTrigger trigger, Relation table) = (cause.Call.Trigger, cause.Leaf ?? cause.Call.Table);
+        (StoredTrigger trigger, Relation table) = (cause.Call.Trigger, cause.Call.Table);
         var frame = new RoutineFrame(this, cause.Call.Called, KeptOf(cause.Call.Called)) { Tables = cause.Call.Tables };
         int count = trigger.Arguments.Count;
         ReadOnlySpan<Datum> values =

@@ -14,7 +14,7 @@ internal sealed class CursorKeys
     public CursorKeys(IReadOnlyList<TableDef> tables, List<Datum[]> rows)
     {
         this.tables = tables;
-        Width = tables.Sum(table => table.PrimaryIndex!.Parts.Count);
+        Width = tables.Sum(table => table.RowKey.Count());
         for (int i = 0; Width > 0 && i < rows.Count; i++)
         {
             values.AddRange(rows[i].AsSpan(^Width));
@@ -39,12 +39,12 @@ internal sealed class CursorKeys
         }
 
         CursorKeys keys = cursor.Keys!;
-        int first = keys.tables.TakeWhile(known => !HasSameKey(known, table)).Sum(known => known.PrimaryIndex!.Parts.Count);
+        int first = keys.tables.TakeWhile(known => !HasSameKey(known, table)).Sum(known => known.RowKey.Count());
         return keys.values[((cursor.At - 1) * keys.Width) + first + part];
     }
 
     /// <summary>The transaction may have altered the table since.</summary>
     private static bool HasSameKey(TableDef known, TableDef table) => known.SpaceId == table.SpaceId && KeyOf(known).SequenceEqual(KeyOf(table));
 
-    private static IEnumerable<(int, DatumKind)> KeyOf(TableDef table) => table.PrimaryIndex!.Parts.Select(part => (part.Ordinal, table.Columns[part.Ordinal].Type.Kind));
+    private static IEnumerable<(int, DatumKind)> KeyOf(TableDef table) => table.RowKey.Select(ordinal => (ordinal, table.Columns[ordinal].Type.Kind));
 }

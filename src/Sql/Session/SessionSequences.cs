@@ -55,9 +55,13 @@ internal sealed class SessionSequences(
     /// <summary>Throws what <c>nextval</c> would throw before it draws.</summary>
     public SequenceDef FindToDraw(uint sequenceOid) => Find(sequenceOid, AccessCommand.NextValue);
 
-    public long NextValue(uint sequenceOid)
+    public long NextValue(uint sequenceOid) => Draw(FindToDraw(sequenceOid));
+
+    public long NextRowId(uint sequenceOid) => Draw(Find(sequenceOid));
+
+    private long Draw(SequenceDef sequence)
     {
-        SequenceDef sequence = FindToDraw(sequenceOid);
+        uint sequenceOid = sequence.Oid;
         if (direct is not null)
         {
             return Note(sequenceOid, direct.Draw(sequence), sequence.IsRowId);

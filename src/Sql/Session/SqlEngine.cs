@@ -31,7 +31,8 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Plans = new PlanCaches(planBudget, options.Counters.For(0));
         Direct = new DirectSessions(this);
         Named = new NamedTransactions(database, AdvisoryLocks);
-        committed = new CommittedCatalog(database, options, Named);
+        Partitions = new PartitionUpgrade(this);
+        committed = new CommittedCatalog(database, options, Named, Partitions.Follow);
         Parameters = new EngineParameters(database, options, committed);
         Sessions = new SessionRegistry(committed, options.ClientMemory, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
@@ -100,6 +101,8 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     internal TemporarySchemas TemporarySchemas { get; }
 
+    internal PartitionUpgrade Partitions { get; }
+
     internal FragmentRunner Fragments { get; }
 
     /// <summary>
@@ -123,6 +126,11 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         }
 
         engine.Sessions.SkipProcessIds(engine.TemporarySchemas.DropLeftSchemas());
+        if (!engine.IsStandby && !options.IsOffline && !options.FollowsArchive)
+        {
+            engine.Partitions.Enable();
+        }
+
         return engine;
     }
 
@@ -240,6 +248,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     public async ValueTask DisposeAsync()
     {
         Sessions.ForgetExpiry();
+        await Partitions.StopAsync().ConfigureAwait(false);
         await Direct.CloseAsync().ConfigureAwait(false);
         await TemporarySchemas.StopDroppingAsync().ConfigureAwait(false);
         await Sessions.CloseAllAsync().ConfigureAwait(false);

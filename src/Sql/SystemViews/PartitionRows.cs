@@ -52,8 +52,14 @@ internal static class PartitionRows
         row.Set("relispartition", member.Parent is not null).Set("relhassubclass", member.Children.Any());
         if (partition.Parent is not null && index is null)
         {
-            row.Set("relpartbound", PartitionText.BoundOf(partition, scan.Session.Evaluation?.Types ?? TypeContext.Default)).Set("reltuples", -1.0)
+            row.Set("relpartbound", PartitionText.BoundOf(partition, scan.Session.Evaluation?.Types ?? TypeContext.Default))
                 .Set("relhastriggers", partition.Reached.HasKeys || partition.Reached.Triggers.Count > 0);
+        }
+
+        if (index is null && partition.Reached.IsRouted)
+        {
+            bool isKnown = partition.Parent is null || !partition.Holders.Contains(partition.Root.Table);
+            row.Set("reltuples", isKnown ? (double)partition.Holders.Sum(scan.RowsOf) : -1.0);
         }
 
         return partition.IsLeaf ? row : index is null ? row.Set("relkind", "p").Set("relam", 0).Set("relfilenode", 0) : row.Set("relkind", "I").Set("relfilenode", 0);

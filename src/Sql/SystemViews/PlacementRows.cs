@@ -18,7 +18,7 @@ internal static class PlacementRows
         Namespaces all = scan.Catalog.Namespaces;
         string home = scan.Session.Evaluation?.FindFeature<IClusterFacts>()?.Home ?? "";
         ILookup<uint, TableDef> tables = scan.Catalog.AllRelations.OfType<TableDef>()
-            .Where(table => table is { Replicaset: not null, PartitionLink: null }).ToLookup(table => table.SchemaOid);
+            .Where(table => table.Replicaset is not null && scan.Catalog.HoldsRows(table)).ToLookup(table => table.SchemaOid);
         var rows = new List<Datum[]>();
         foreach (SchemaDef schema in all.Schemas.OrderBy(schema => schema.Database).ThenBy(schema => schema.Oid))
         {

@@ -104,8 +104,9 @@ alter table ex_gap add exclude using gist (r with =);
 create table ex_tree (r int4range, n int, exclude using gist (r with &&)) partition by list (n);
 create table ex_tree (r int4range, n int) partition by list (n);
 alter table ex_tree add exclude using gist (r with &&);
--- differs: not-supported
 alter table ex_tree attach partition ex_gap default;
--- differs: not-supported
-create table ex_leaf partition of ex_tree (exclude using gist (r with &&)) for values in (1);
+create table ex_leaf partition of ex_tree (exclude using gist (r with &&)) for values in (77);
+insert into ex_tree values ('[1,5)', 77), ('[5,9)', 77);
+insert into ex_tree values ('[4,6)', 77);
+update ex_tree set r = '[0,7)' where n = 77 and lower(r) = 5;
 drop table if exists ex_leaf, ex_gap, ex_tree;

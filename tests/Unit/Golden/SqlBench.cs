@@ -6,6 +6,7 @@ using Picodata.Harness.Disk;
 using Picodata.PgWire;
 using Picodata.Server;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -58,6 +59,26 @@ internal sealed class SqlBench : IAsyncDisposable
         ISqlSession session = Engine.OpenSession(new SessionOptions(user, "postgres"));
         _ = session.ReportedParameters;
         return session;
+    }
+
+    /// <summary>Changes the version that the catalog has for this instance, as its upgrade would.</summary>
+    public async Task SetVersionAsync(string version)
+    {
+        using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, false);
+        transaction.BeginStatement();
+        uint space = Engine.State.SystemSpace(PicoSystemTables.Instance);
+        byte[] row;
+        using (IndexCursor cursor = transaction.OpenCursor(space, 0, KeyRange.All, false))
+        {
+            cursor.MoveNext();
+            row = RowEdit.With(cursor.Current.ToArray(), (PicoSystemTables.Instance.Ordinal("picodata_version"), SystemRows.Of(version)));
+        }
+
+        TableDef table = Engine.State.Catalog.FindTableBySpace(space)!;
+        new SystemWriter(transaction).Put(space, Picodata.Sql.Execution.PendingChecks.KeyOf(row, table, table.PrimaryIndex!), row);
+        transaction.EndStatement();
+        await Database.WaitDurableAsync(transaction.Commit(), CancellationToken.None);
+        Engine.Refresh();
     }
 
     /// <summary>A client of admin, over the protocol.</summary>

@@ -60,7 +60,7 @@ public sealed class LaterRowsTests : IAsyncLifetime
         var wish = new RestoreWish(Backup, [], null, BackupKeys.None) { LeavesRows = true };
         string data = Path.Combine(directory, "data");
         DirectoryOutcome outcome = await new DirectoryRestore(files, wish, data, (_, _, _) => { }, default).RunAsync(replaces: false);
-        Assert.Contains("WITHOUT 20103 rows of Odd name, second, debt, shop.public.item", outcome.Text, StringComparison.Ordinal);
+        Assert.Contains("WITHOUT 20103 rows of Odd name, second, debt_low, shop.public.item", outcome.Text, StringComparison.Ordinal);
         cluster = await LocalSql.OpenAsync(await new Restoration(new StorageEnvironment(files), Guid.NewGuid, (_, _, _) => { }).OpenAsync(data, default), default);
     }
 
@@ -77,7 +77,8 @@ public sealed class LaterRowsTests : IAsyncLifetime
         [
             "SELECT count(*) FROM second", "SELECT count(*) FROM rich", "SELECT count(*) FROM debt_low", "INSERT INTO debt_low VALUES (2)",
             "INSERT INTO rich VALUES (0)", "COPY second TO STDOUT", "COPY second FROM STDIN", "TRUNCATE debt_low", "TRUNCATE debt",
-            "INSERT INTO rates VALUES ('b', 1)", "CREATE INDEX ON second (id)", "ALTER TABLE second ADD n INT", "DROP TABLE debt_low",
+            "INSERT INTO rates VALUES ('b', 1)", "CREATE INDEX ON second (id)", "ALTER TABLE second ADD n INT",
+            "SELECT count(*) FROM debt", "INSERT INTO debt VALUES (2)", "ALTER TABLE debt DETACH PARTITION debt_low",
             "DO $$ BEGIN PERFORM FROM second; END $$",
         ];
         foreach (string sql in refused)

@@ -24,11 +24,13 @@ internal static class TableSizes
 {
     public const int MostTables = 100;
 
-    /// <summary>A partition has no storage of its own: its rows are counted in its root table.</summary>
+    /// <summary>Lists each table with the oids of the tables that hold its rows: itself and its partitions.</summary>
     public const string Query = """
         SET search_path = pg_catalog;
         SELECT datname FROM pg_database WHERE datallowconn AND has_database_privilege(oid, 'CONNECT') ORDER BY 1;
-        SELECT c.oid, nspname, relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+        SELECT CASE WHEN relkind = 'p' THEN (SELECT string_agg(relid::oid::text, ' ') FROM pg_partition_tree(c.oid)) ELSE c.oid::text END,
+            nspname, relname
+        FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
         WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND nspname NOT IN ('pg_catalog', 'information_schema')
             AND (has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES')
                 OR has_table_privilege(c.oid, 'DELETE, TRUNCATE, TRIGGER'))
@@ -44,7 +46,8 @@ internal static class TableSizes
         [
             .. from row in reply.Last.Rows
                where $"{row[1]}.{row[2]}".Contains(order.Find ?? "", StringComparison.OrdinalIgnoreCase)
-               select Sum(row[1]!, row[2]!, [.. parts[uint.Parse(row[0]!, CultureInfo.InvariantCulture)]]),
+               let oids = (row[0] ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+               select Sum(row[1]!, row[2]!, [.. oids.SelectMany(oid => parts[uint.Parse(oid, CultureInfo.InvariantCulture)])]),
         ];
         return new TablesAnswer(
             order.Database ?? PgClient.FirstDatabase, [.. reply.Results[^2].Rows.Select(row => row[0]!)],
@@ -56,5 +59,6 @@ internal static class TableSizes
 
     private static TableSize Sum(string schema, string name, (string Replicaset, SpaceSize Size)[] parts) => new(
         schema, name, parts.Sum(part => part.Size.Rows), parts.Sum(part => part.Size.RowBytes), parts.Sum(part => part.Size.IndexBytes),
-        [.. parts.Select(part => new TablePart(part.Replicaset, part.Size.Rows, part.Size.RowBytes + part.Size.IndexBytes))]);
+        [.. parts.GroupBy(part => part.Replicaset, part => part.Size).Select(
+            place => new TablePart(place.Key, place.Sum(size => size.Rows), place.Sum(size => size.RowBytes + size.IndexBytes)))]);
 }

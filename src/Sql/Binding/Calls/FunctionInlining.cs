@@ -47,7 +47,7 @@ internal static class FunctionInlining
     /// </summary>
     public static bool MayBeIndexed(BindingContext context, StoredFunction function) =>
         context.Uses.Accesses.Exists(access => access.Relation is TableDef table
-            && table.ComputedIndexes.Any(
+            && table.Holders.SelectMany(holder => holder.ComputedIndexes).Any(
                 index =>
                     index.Definition.Texts.Any(text => text.Contains(function.Name.Split('"')[0], StringComparison.OrdinalIgnoreCase))));
 

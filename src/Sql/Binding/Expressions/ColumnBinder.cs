@@ -121,9 +121,8 @@ internal static class ColumnBinder
     {
         var fields = new List<BoundExpression>();
         var names = new List<string>();
-        for (int place = 0; place < range.Columns.Count; place++)
+        for (int i = 0; i < range.Columns.Count; i++)
         {
-            int i = range.Table.OrdinalAt(place);
             if (!range.Columns[i].IsHidden)
             {
                 fields.Add(range.ValueOf(i));
@@ -140,15 +139,16 @@ internal static class ColumnBinder
     /// </summary>
     private static BoundCall? LeafOid(BindingContext context, BoundRange range)
     {
-        Partition? partition = range.Table?.Partition;
-        if (range.Table is null && range.Columns is [var first, ..]
-            && context.Catalog.PartitionOf(context.Catalog.FindRelation(first.TableOid)) is { Parent: null } root
-            && range.Columns.SequenceEqual(Ranges.ColumnsOfRelation(root.Table)))
+        if (range.Table?.Partition is { } named)
         {
-            partition = root;
+            return named.Router.TableOid(named.AsRoot(range));
         }
 
-        return partition?.Router.TableOid(range);
+        return range.Table is null && range.Columns is [var first, ..]
+            && context.Catalog.PartitionOf(context.Catalog.FindRelation(first.TableOid)) is { Parent: null } root
+            && range.Columns.SequenceEqual(Ranges.ColumnsOfRelation(root.Table))
+                ? root.Router.TableOid(range)
+                : null;
     }
 
     /// <summary>
@@ -186,7 +186,7 @@ internal static class ColumnBinder
     private static BoundExpression IsMissing(BoundRange range) => range switch
     {
         { Join: not null } => BoundConstant.False, // As in PostgreSQL 15, the row of a join consists of its columns.
-        { Table.PrimaryIndex: { } primary } => new BoundIsNull(range.ValueOf(primary.Parts[0].Ordinal), false),
+        { Table: { PrimaryIndex: not null } table } => new BoundIsNull(range.ValueOf(table.RowKey.First()), false),
         { Table: not null } => BoundConstant.True, // A table without a key has no rows.
         _ => new BoundIsNull(
             range.Presence ??= new BoundColumn(new BoundRange(range.Alias, [new RangeColumn("*", SqlType.Bool)]), 0, SqlType.Bool), false),

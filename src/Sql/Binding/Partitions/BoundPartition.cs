@@ -24,11 +24,30 @@ internal static class BoundPartition
         public PartitionRouter Router => Of(partition.Root).Router ??= new PartitionRouter(partition.Root);
 
         /// <summary>The partition key over a range that has the root's columns.</summary>
-        public BoundExpression[] KeysOver(BoundRange range) => [.. OwnKeys(partition).Select(key => partition.Over(key, range))];
+        public BoundExpression[] KeysOver(BoundRange range) =>
+        [
+            .. OwnKeys(partition).Select(key => ExpressionRewriter.Rewrite(
+                key, node => node is BoundColumn column ? range.ValueOf(partition.RootOrdinal(column.Column)) : null)),
+        ];
 
-        /// <summary>Rewrites an expression over the table's own columns for a range that has the root's columns.</summary>
-        public BoundExpression Over(BoundExpression expression, BoundRange range) => ExpressionRewriter.Rewrite(
-            expression, node => node is BoundColumn column ? range.ValueOf(partition.RootOrdinal(column.Column)) : null);
+        /// <summary>Shows a range of the table with the root's columns. The root's hidden columns are NULL in it.</summary>
+        public BoundRange AsRoot(BoundRange range)
+        {
+            IReadOnlyList<ColumnDef> columns = partition.Root.Table.Columns;
+            return partition.Parent is null ? range : new BoundRange(range.Alias, Ranges.ColumnsOfRelation(partition.Root.Table))
+            {
+                StandsFor = [.. columns.Select(column =>
+                    partition.OwnOrdinal(column.Ordinal) is >= 0 and var own ? range.ValueOf(own) : BoundConstant.NullOf(column.Type))],
+            };
+        }
+
+        /// <summary>The partition keys of the whole tree over a row of this table, whose slots are its ordinals.</summary>
+        public BoundExpression[] RouteKeys() =>
+            partition.Router.Keys(column => new BoundSlot(partition.OwnOrdinal(column.Column), column.Type));
+
+        /// <summary>True when a partition key of the tree reads a column of this table.</summary>
+        public bool IsInKeys(int ordinal) =>
+            partition.RouteKeys().Any(key => ExpressionRewriter.Any(key, node => node is BoundSlot slot && slot.Slot == ordinal));
     }
 
     private static Form Of(Partition partition) => (Form)(partition.BoundForm ??= new Form());

@@ -51,6 +51,9 @@ internal sealed class PartitionRouter
         return found;
     }
 
+    /// <summary>The positions of one table's key among the values of <see cref="Keys"/>.</summary>
+    public IReadOnlyList<int> PlacesOf(Partition parent) => places[parent];
+
     /// <summary>One table's key out of the values of <see cref="Keys"/>.</summary>
     public BoundValue[] KeyOf(Partition parent, ReadOnlySpan<Datum> values)
     {

@@ -60,7 +60,6 @@ internal static class FromBinder
             return access.Source = ViewBinder.BindOrShare(view, source, target);
         }
 
-        RelationLookup.CheckAliases(relation, source);
         BoundRange range = Ranges.Make(source, name, Ranges.ColumnsOfRelation(relation));
         range.Table = relation as TableDef;
         range.SchemaOid = source.Alias is null ? relation.SchemaOid : 0;

@@ -81,9 +81,8 @@ internal static class SelectListBinder
         string alias = star.Qualifier[^1];
         BoundRange range = ColumnBinder.FindQualifiedRange(scope, star.Qualifier, star.Qualifier.Count)
             ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", star.Position);
-        for (int place = 0; place < range.Columns.Count; place++)
+        for (int i = 0; i < range.Columns.Count; i++)
         {
-            int i = range.Table.OrdinalAt(place);
             if (!range.Columns[i].IsHidden)
             {
                 targets.Add(MakeTarget(ColumnBinder.Positioned(range.ValueOf(i), star.Position), range.Columns[i].Name));

@@ -60,7 +60,7 @@ internal static class ValuesBinder
             StarExpr star when VariableBinder.IsOfVariable(star, scope) => VariableBinder.FieldsOfVariable(scope.Context, star),
             StarExpr { Qualifier.Count: > 0 } star when ColumnBinder.FindQualifiedRange(
                 scope, star.Qualifier, star.Qualifier.Count) is { } range =>
-                range.Columns.Select((_, place) => range.Columns[range.Table.OrdinalAt(place)]).Where(column => !column.IsHidden)
+                range.Columns.Where(column => !column.IsHidden)
                     .Select(column => (Expr)new ColumnExpr([.. star.Qualifier, column.Name]) { Position = star.Position }),
             FieldStarExpr { Operand: ColumnExpr or ParameterExpr } row when RecordBinder.FieldsOf(
                 ExpressionBinder.Bind(row.Operand, new ExpressionFrame(scope, "VALUES"))) is { } fields =>

@@ -15,7 +15,7 @@ internal static class ConflictBinder
         BoundExpression? predicate = ExpressionBinder.BindWhere(clause.TargetWhere, scope);
         TableIndex? arbiter = clause.Constraint is not null
             ? Arbiters(table, written.Source.Range).FirstOrDefault(
-                one => one.Name == clause.Constraint || (one.Index.IsPrimary && table.PrimaryKeyName == clause.Constraint)).Index
+                one => one.Index.Name == clause.Constraint || (one.Index.IsPrimary && table.PrimaryKeyName == clause.Constraint)).Index
                 ?? table.Indexes.FirstOrDefault(index => index.IsExclusion && index.Name == clause.Constraint)
                 ?? throw Error(
                     SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist",
@@ -95,7 +95,7 @@ internal static class ConflictBinder
             [.. clause.Target.Select(item => NormalForm.Of(Key(item is CollateExpr collate ? collate.Operand : item)))];
 
         // A full index comes first: it detects every conflict that a partial index with the same keys detects.
-        foreach ((IndexExpressions keys, _, TableIndex index) in Arbiters(table, range).OrderBy(one => one.Keys.Predicate is not null))
+        foreach ((IndexExpressions keys, TableIndex index) in Arbiters(table, range).OrderBy(one => one.Keys.Predicate is not null))
         {
             IndexExpressions own = keys.Map(NormalForm.Of);
             if (own.Keys.All(wanted.Contains) && wanted.All(own.Keys.Contains)
@@ -117,28 +117,10 @@ internal static class ConflictBinder
             : throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", item.Position);
     }
 
-    /// <summary>
-    /// Lists the unique indexes that ON CONFLICT can refer to: their keys over the range, their names, and the indexes that enforce them.
-    /// </summary>
-    private static IEnumerable<(IndexExpressions Keys, string Name, TableIndex Index)> Arbiters(TableDef table, BoundRange range)
-    {
-        Partition? partition = table.Partition;
-        TableDef named = partition?.Table ?? table;
-        foreach (TableIndex index in named.Indexes.Where(index => IndexShapes.IsUnique(index) && !index.Options.IsInvalid
-            && (partition is null || !ClientView.IsHidden(named, index))))
-        {
-            if (partition?.Parent is null)
-            {
-                IndexExpressions keys = index.Expressions?.Value.Over(range)
-                    ?? new([.. index.Parts.Select(part => range.ValueOf(part.Ordinal))], null);
-                yield return (keys, index.Name, index);
-            }
-            else if (IndexShapes.InRoot(partition, index) is { } working)
-            {
-                IndexExpressions keys = index.Expressions?.Value.Map(key => partition.Over(key, range))
-                    ?? new([.. index.Parts.Select(part => range.ValueOf(partition.RootOrdinal(part.Ordinal)))], null);
-                yield return (keys, index.Name, working);
-            }
-        }
-    }
+    /// <summary>Lists the unique indexes that ON CONFLICT can refer to, each with its keys over the range.</summary>
+    private static IEnumerable<(IndexExpressions Keys, TableIndex Index)> Arbiters(TableDef table, BoundRange range) =>
+        from index in table.Indexes
+        where IndexShapes.IsUnique(index) && !index.Options.IsInvalid
+            && (!table.IsRouted || (!ClientView.IsHidden(table, index) && IndexShapes.CoversLeaves(table.Partition!, index)))
+        select (index.Expressions?.Value.Over(range) ?? new([.. index.Parts.Select(part => range.ValueOf(part.Ordinal))], null), index);
 }

@@ -48,7 +48,7 @@ internal static class InsertBinder
     {
         if (statement.Columns.Count == 0)
         {
-            return Enumerable.Range(0, table.Columns.Count).Select(table.OrdinalAt).Where(i => !table.Columns[i].IsHidden).ToArray();
+            return Enumerable.Range(0, table.Columns.Count).Where(i => !table.Columns[i].IsHidden).ToArray();
         }
 
         var columns = new int[statement.Columns.Count];

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -12,7 +13,14 @@ internal static class RowChecks
     {
         BindingContext stored = context.InStoredText();
         (TableDef table, BoundRange range) = (written.Source.Table, written.Source.Range);
-        ColumnDef? filled = context.Options.FilledColumn;
+        return table.IsRouted
+            ? [.. table.Partition!.Leaves.SelectMany(leaf => OfLeaf(stored, leaf)), .. ViewChecks(written)]
+            : [.. OfTable(stored, table, range), .. ViewChecks(written)];
+    }
+
+    private static BoundCheck[] OfTable(BindingContext stored, TableDef table, BoundRange range)
+    {
+        ColumnDef? filled = stored.Options.FilledColumn;
         IEnumerable<BoundCheck> constraints = table.Checks
             .Where(c => filled is null || (!c.IsNotValid && ColumnNames.In(SqlParser.ParseExpression(c.Text)).Contains(filled.Name)))
             .Select(c => new BoundCheck(c.Name, BindCheck(stored, c, Ranges.OwnNames(table, range))));
@@ -28,19 +36,36 @@ internal static class RowChecks
                 },
             ],
         };
-        return [.. generated, .. constraints, .. ChecksOfLeaves(stored, table, range), .. ViewChecks(written)];
+        return [.. generated, .. constraints];
     }
 
-    /// <summary>Binds the CHECK constraints that leaf partitions add to the root's. Each applies to the rows of its leaf.</summary>
-    private static IEnumerable<BoundCheck> ChecksOfLeaves(BindingContext context, TableDef table, BoundRange range) =>
-        from leaf in table.Partition?.Tree ?? []
-        where leaf.IsLeaf
-        from check in leaf.Table.Checks
-        where table.Checks.All(inherited => inherited.Name != check.Name)
-        select new BoundCheck(check.Name, leaf.Over(BindCheck(context, check, Binder.TableSource(leaf.Table).Range), range))
+    /// <summary>Binds what one leaf of a routed table computes and checks, over the columns of its store.</summary>
+    private static IEnumerable<BoundCheck> OfLeaf(BindingContext stored, Partition leaf)
+    {
+        TableDef store = leaf.Store;
+        ColumnDef key = store.Columns[store.PrimaryIndex!.Parts[0].Ordinal];
+        if (!key.IsHidden && store.Checks.Count + store.ComputedIndexes.Length == 0 && store.Columns.All(one => one.GeneratedText is null))
         {
-            Leaf = leaf,
-        };
+            return [];
+        }
+
+        BoundRange range = Binder.TableSource(store).Range;
+        BoundCheck[] rowId = key.IsHidden ? [new BoundCheck(key.Name, NextRowId(stored, key)) { Kind = CheckKind.RowId }] : [];
+        return rowId.Concat(OfTable(stored, store, range)).Select(check => check with { Store = range });
+    }
+
+    /// <summary>The writer has privileges only on the named table, so the leaf's sequence asks for none.</summary>
+    private static BoundExpression NextRowId(BindingContext stored, ColumnDef column) => ExpressionRewriter.Rewrite(
+        ColumnDefaults.Bind(stored, column), node => node is not BoundCall { Function: var next } call ? null : call with
+        {
+            Function = new ResolvedFunction
+            {
+                Definition = next.Definition,
+                ArgumentTypes = next.ArgumentTypes,
+                ResultType = next.ResultType,
+                Body = (sequence, context) => Datum.Int(SessionFunctions.Sequences(context).NextRowId((uint)sequence[0].AsInt)),
+            },
+        });
 
     private static BoundExpression BindCheck(BindingContext context, CheckDef check, BoundRange range) =>
         StoredExpressionBinder.BindTableExpression(context, SqlParser.ParseExpression(check.Text), range, SqlType.Bool);

@@ -91,6 +91,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature ConcurrentIndexes { get; } = new("building an index concurrently", Releases.V030);
 
+    public static ClusterFeature PartitionStorage { get; } = new("a partition with its own storage", Releases.V030);
+
     public static ClusterFeature Scrubbing { get; } = new("a comparison of replicas", Releases.V030);
 
     public static ClusterFeature ExclusionConstraints { get; } = new("an exclusion constraint", Releases.V030);

@@ -9,34 +9,34 @@ public sealed partial class CatalogSnapshot
     private readonly StrongBox<Dictionary<uint, Partition>?> partitions = new();
 
     /// <summary>Null for a relation that is neither partitioned nor a partition.</summary>
-    internal Partition? PartitionOf(Relation? relation)
-    {
-        if (relation is not TableDef { IsInTree: true })
-        {
-            return null;
-        }
+    internal Partition? PartitionOf(Relation? relation) => relation is TableDef { IsInTree: true } ? PartitionOf(relation.Oid) : null;
 
+    /// <inheritdoc cref="PartitionOf(Relation?)"/>
+    internal Partition? PartitionOf(uint oid)
+    {
         if (Volatile.Read(ref partitions.Value) is null)
         {
             Interlocked.CompareExchange(ref partitions.Value, MakePartitions(), null);
         }
 
-        return partitions.Value!.GetValueOrDefault(relation.Oid);
+        return partitions.Value!.GetValueOrDefault(oid);
     }
 
     /// <summary>The relation as statements read and write it.</summary>
     internal Relation Reached(Relation relation) => PartitionOf(relation)?.Reached ?? relation;
 
-    /// <summary>The last step of loading: marks the sequences of row ids. A partition's writer may draw those of its root.</summary>
-    internal void ShareRowIds()
+    /// <inheritdoc cref="Reached(Relation)"/>
+    internal TableDef Reached(TableDef table) => PartitionOf(table)?.Reached ?? table;
+
+    /// <summary>False for a table of a tree whose rows are in other spaces.</summary>
+    internal bool HoldsRows(TableDef table) => PartitionOf(table) is not { } partition || partition.Holders.Contains(partition.Table);
+
+    /// <summary>The last step of loading: marks the sequences of row ids.</summary>
+    internal void MarkRowIds()
     {
         foreach (SequenceDef sequence in AllRelations.OfType<SequenceDef>())
         {
             sequence.IsRowId = sequence.OwnerColumnIn(this) is { IsHidden: true };
-            if (sequence.IsRowId && FindRelation(sequence.OwnerTableOid) is TableDef { PartitionKey: not null } root)
-            {
-                sequence.FilledSpaces.AddRange(PartitionOf(root)?.Tree.Select(partition => partition.Table.SpaceId) ?? []);
-            }
         }
     }
 

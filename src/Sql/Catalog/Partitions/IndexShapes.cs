@@ -6,7 +6,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Which indexes of a tree belong together. That is not stored: an index of a partition stands for one of its parent when they have the same shape.
-/// For one that stands for none of the root's, the root has a hidden index, since the rows are there.
+/// While a leaf's rows are in the root, the root has a hidden index for each of the leaf's that stands for none of the root's.
 /// </summary>
 internal static class IndexShapes
 {
@@ -18,11 +18,6 @@ internal static class IndexShapes
 
     /// <summary>True when the hidden index of this name works for the leaf.</summary>
     public static bool Uses(Partition leaf, string hidden) => ClientView.IndexesOf(leaf.Table).Any(own => HiddenName(leaf, own) == hidden);
-
-    /// <summary>True when the first condition of the index's predicate lists leaves, and all those of the partition are among them.</summary>
-    public static bool ListsLeavesOf(TableIndex index, Partition partition) =>
-        IsHidden(index) && index.Definition.Predicate?.StartsWith(LeafKey + " IN (", StringComparison.Ordinal) == true
-        && partition.Tree.All(leaf => !leaf.IsLeaf || Uses(leaf, index.Name));
 
     public static bool IsHidden(TableIndex index) => index.Name.StartsWith(HiddenPrefix, StringComparison.Ordinal);
 
@@ -68,6 +63,27 @@ internal static class IndexShapes
     /// <summary>The name of the hidden index for an index of a leaf. Leaves share it.</summary>
     public static string HiddenName(Partition leaf, TableIndex index) =>
         $"{HiddenPrefix}{leaf.Root.Table.SpaceId}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Of(leaf.Table, index))), 0, 12)}";
+
+    /// <summary>The index of a leaf's holder that does the work of an index of a table at or above the leaf; null for none.</summary>
+    public static TableIndex? InHolder(Partition named, TableIndex index, Partition leaf)
+    {
+        if (ClientView.IsHidden(named.Table, index))
+        {
+            return index.IsPrimary ? leaf.Holder.Table.PrimaryIndex : null;
+        }
+
+        TableIndex? own = index;
+        foreach (Partition below in leaf.Upwards.TakeWhile(partition => partition != named).Reverse())
+        {
+            own = own is null ? null : Below(below, own);
+        }
+
+        return !leaf.IsInRoot ? own : Inherited(named, index) ?? (own is null ? null : InRoot(leaf, own));
+    }
+
+    /// <summary>True when an index of a table covers the rows of all its leaves.</summary>
+    public static bool CoversLeaves(Partition named, TableIndex index) =>
+        named.Leaves.All(leaf => InHolder(named, index, leaf) is not null);
 
     /// <summary>The root's index that does the work of an index, hidden or not; null when there is none.</summary>
     public static TableIndex? InRoot(Partition partition, TableIndex index) =>

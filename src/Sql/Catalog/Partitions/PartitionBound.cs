@@ -94,21 +94,3 @@ internal sealed record PartitionBound(BoundKind Kind, BoundValue[] Values, Bound
     /// <summary>A list has many values of its one key.</summary>
     private static ColumnCodec CodecOf(IReadOnlyList<SqlType> types, int place) => ColumnCodec.For(NarrowIntegers.Wide(types[place % types.Count]));
 }
-
-/// <summary>What makes a table a partition. Kept in its <see cref="TableExtras"/> as <c>[parent's space, bound]</c>.</summary>
-/// <param name="Bound">As <see cref="PartitionBound.Encode"/> gives it.</param>
-internal sealed record PartitionLink(uint ParentSpace, byte[] Bound)
-{
-    public void Write(MsgPackWriter row)
-    {
-        row.WriteArrayHead(2);
-        row.WriteUInt64(ParentSpace);
-        row.WriteRaw(Bound);
-    }
-
-    public static PartitionLink Read(ref MsgPackReader row)
-    {
-        row.ReadArrayHead();
-        return new PartitionLink(row.ReadUInt32(), row.ReadRaw().ToArray());
-    }
-}

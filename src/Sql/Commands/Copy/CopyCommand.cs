@@ -169,8 +169,7 @@ internal sealed class CopyCommand(
     {
         if (copy.Columns.Count == 0)
         {
-            return [.. Enumerable.Range(0, table.Columns.Count).Select(table.OrdinalAt)
-                .Where(i => table.Columns[i] is { IsHidden: false, GeneratedText: null })];
+            return [.. Enumerable.Range(0, table.Columns.Count).Where(i => table.Columns[i] is { IsHidden: false, GeneratedText: null })];
         }
 
         var ordinals = new List<int>();

@@ -15,7 +15,7 @@ internal sealed partial class DdlContext
     public DdlContext(Transaction transaction, CatalogState state, UserEntry user, EvaluationContext evaluation, Func<CatalogState> reload)
     {
         Transaction = transaction;
-        Writer = new SystemWriter(transaction);
+        Writer = new SystemWriter(transaction) { RootOf = space => Catalog.PartitionOf(Catalog.FindTableBySpace(space))?.Root.Table.SpaceId };
         State = state;
         User = user;
         Gate = new AccessGate(state.Users, user);
@@ -326,11 +326,12 @@ internal sealed partial class DdlContext
         Writer.Put(SystemSpaces.Schema, RowBuilder.Key(TableExtras.Key(spaceId)), extras.ToRow(spaceId));
 
     /// <summary>Writes <c>_space</c> and <c>_pico_table</c> for a table whose columns changed.</summary>
-    public void PutTable(TableDef table, string name, IReadOnlyList<ColumnDef> columns)
+    /// <param name="isUnlogged">Null for no change. Only an empty table may change.</param>
+    public void PutTable(TableDef table, string name, IReadOnlyList<ColumnDef> columns, bool? isUnlogged = null)
     {
         MemberVersions.RequireTypes(Transaction, columns);
-        Writer.Put(SystemSpaces.Space, RowBuilder.Key(table.SpaceId), SpaceRows.Space(table.SpaceId, PutName(table.Oid, name), table.IsUnlogged, columns));
-        PutPicoTable(table.SpaceId, name, table.Distribution, columns, table.Owner, table.IsUnlogged);
+        Writer.Put(SystemSpaces.Space, RowBuilder.Key(table.SpaceId), SpaceRows.Space(table.SpaceId, PutName(table.Oid, name), isUnlogged ?? table.IsUnlogged, columns));
+        PutPicoTable(table.SpaceId, name, table.Distribution, columns, table.Owner, isUnlogged ?? table.IsUnlogged);
     }
 
     public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged) =>

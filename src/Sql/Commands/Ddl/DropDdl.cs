@@ -253,14 +253,11 @@ internal static class DropDdl
                 throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: only its owner may truncate it");
             }
 
-            if (table.PartitionLink is null)
+            context.NeedRows(table, dropsRows: true);
+            context.Writer.Truncate(table.SpaceId);
+            if (table.PartitionLink is not null && !PartitionDdl.IsBelowOneOf(context, table, tables))
             {
-                context.NeedRows(table, dropsRows: true);
-                context.Writer.Truncate(table.SpaceId);
-            }
-            else if (!PartitionDdl.IsBelowOneOf(context, table, tables))
-            {
-                PartitionContent.Delete(context, PartitionDdl.Now(context, table));
+                RowsInRoot.Delete(context, PartitionDdl.Now(context, table));
             }
 
             context.Audit(CatalogKind.Table, "truncate", "truncated", table.Name);

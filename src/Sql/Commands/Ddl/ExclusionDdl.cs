@@ -17,7 +17,7 @@ internal static class ExclusionDdl
         {
             context.Reload();
             TableDef table = context.Catalog.FindTableBySpace(spaceId)!;
-            RequireNoPartitions(table, statement.PartitionBy is not null, statement.PartitionOf is not null);
+            RequireOwnRows(table, statement.PartitionBy is not null);
             if (written.Name is { } name && ClientView.HasConstraint(table, name) && !context.IsTaken(name))
             {
                 throw new DbException(
@@ -33,7 +33,7 @@ internal static class ExclusionDdl
     /// <summary>Adds a constraint as a statement has it; 23P01.</summary>
     public static void Add(DdlContext context, TableDef table, TableExclusion written, bool mayChangeTier = false)
     {
-        RequireNoPartitions(table, table.PartitionKey is not null, table.PartitionLink is not null);
+        RequireOwnRows(table, table.PartitionKey is not null);
         IndexDefinition definition = ExclusionRules.DefinitionOf(context, table, written);
         string name = written.Name
             ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, written.Clauses)}_excl", []);
@@ -93,15 +93,21 @@ internal static class ExclusionDdl
         }
     }
 
-    /// <summary>0A000 for a table that is, or is about to be, in a tree of partitions.</summary>
-    public static void RequireNoPartitions(TableDef table, bool isPartitioned, bool isPartition)
+    /// <summary>0A000 for a table whose rows are not, or will not be, in its own space.</summary>
+    private static void RequireOwnRows(TableDef table, bool isPartitioned)
     {
-        if (isPartitioned || isPartition)
+        if (isPartitioned)
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported,
-                $"exclusion constraints are not supported on {(isPartitioned ? "partitioned tables" : "partitions")}",
-                hint: $"create table \"{table.Name}\" without partitioning, or without the constraint");
+                SqlStates.FeatureNotSupported, "exclusion constraints are not supported on partitioned tables",
+                hint: $"add the constraint to each partition of table \"{table.Name}\"");
+        }
+
+        if (table.PartitionLink is { HasOwnRows: false })
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, "exclusion constraints are not supported on a partition without its own storage",
+                hint: $"first run ALTER TABLE {Identifiers.Quote(table.Name)} SET ({RowsInRoot.Parameter})");
         }
     }
 

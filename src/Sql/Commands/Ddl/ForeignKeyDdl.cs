@@ -33,6 +33,7 @@ internal static class ForeignKeyDdl
             IsNotValid = written.IsNotValid && !isNew,
         };
         CheckColumns(key, child, parent);
+        PartitionForeignKeys.RequireWholeIndex(context, key, parent);
         Prove(context, key, readsRows: !isNew && !key.IsNotValid);
         Put(context, key, [.. child.ForeignKeys, key], isNew);
     }
@@ -79,14 +80,19 @@ internal static class ForeignKeyDdl
         }
 
         // the parent's replicasets are not needed while no row refers to it
-        if (!Children(context, link, within, RowsInPlace.Open(context, link.Child)).Any())
+        TableDef child = within?.Reached ?? link.Child;
+        if (!Children(context, link, child, RowsInPlace.Open(context, [.. child.Holders])).Any())
         {
             return;
         }
 
-        RowsInPlace.RequireIndex(context, link.Parent, key.IndexIn(link.Parent)!.Storage);
-        SpreadRows? spread = RowsInPlace.Open(context, link.Child, link.Parent);
-        foreach (Datum[][] children in Children(context, link, within, spread).Chunk(ChildrenAtATime))
+        foreach (ParentIndex parents in link.Indexes.All)
+        {
+            RowsInPlace.RequireIndex(context, parents.Table, parents.Index.Storage);
+        }
+
+        SpreadRows? spread = RowsInPlace.Open(context, [.. child.Holders, .. link.ParentHolders]);
+        foreach (Datum[][] children in Children(context, link, child, spread).Chunk(ChildrenAtATime))
         {
             if (link.FindOrphan(children, context.Evaluation, context.Transaction, spread) is >= 0 and var orphan)
             {
@@ -97,12 +103,10 @@ internal static class ForeignKeyDdl
     }
 
     /// <summary>The key's values in the rows that need a parent.</summary>
-    private static IEnumerable<Datum[]> Children(DdlContext context, KeyLink link, Partition? within, SpreadRows? spread)
+    /// <param name="child">The key's child, or a partition of it.</param>
+    private static IEnumerable<Datum[]> Children(DdlContext context, KeyLink link, TableDef child, SpreadRows? spread)
     {
-        IEnumerable<Datum[]> all = (within ?? link.Child.Partition) is { } partition
-            ? PartitionContent.Values(context, partition.Reached, link.Key.Columns)
-            : ValuesOf(context, link, spread);
-        foreach (Datum[] values in all)
+        foreach (Datum[] values in child.Holders.SelectMany(holder => ValuesOf(context, link, holder, child, spread)))
         {
             context.Evaluation.ThrowIfCancelled();
             if (KeyWatch.NeedsParent(link.Key, values))
@@ -112,12 +116,17 @@ internal static class ForeignKeyDdl
         }
     }
 
-    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link, SpreadRows? spread)
+    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link, TableDef holder, TableDef child, SpreadRows? spread) =>
+        holder.PartitionKey is not null && child.Partition!.Parent is not null
+            ? PartitionContent.ValuesInRoot(context, child.Partition, link.Key.Columns.Select(key => link.Child.Columns[key].Name), spread)
+            : ValuesOf(context, link, holder, spread);
+
+    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link, TableDef holder, SpreadRows? spread)
     {
-        using IndexCursor cursor = RowsInPlace.Scan(context, link.Child, spread);
+        using IndexCursor cursor = RowsInPlace.Scan(context, holder, spread);
         while (cursor.MoveNext())
         {
-            yield return link.ValuesOf(cursor.Current);
+            yield return link.ValuesOf(holder, cursor.Current);
         }
     }
 
@@ -136,7 +145,6 @@ internal static class ForeignKeyDdl
     /// <summary>Readers of the parent go on.</summary>
     private static void Lock(DdlContext context, ForeignKey key)
     {
-        context.Writer.LockTable(context.Catalog.PartitionOf(context.Catalog.FindTableBySpace(key.Space))?.Root.Table.SpaceId ?? key.Space, TableLockMode.Exclusive);
         context.Writer.LockTable(key.Space, TableLockMode.Exclusive);
         context.Writer.LockTable(key.ParentSpace, TableLockMode.ShareWrite);
     }

@@ -87,6 +87,10 @@ internal static class RowsInPlace
         return null;
     }
 
+    /// <summary>True for a spread table whose definition the other replicasets do not have yet.</summary>
+    public static bool IsAltered(DdlContext context, TableDef table) => context.IsSpread(table)
+        && !ReferenceEquals(context.Transaction.Schema.Space(table.SpaceId), context.Spread!.CommittedSpace(table.SpaceId));
+
     /// <summary>True for a placed table that is at one replicaset. The catalog's lock keeps it placed until the commit.</summary>
     private static bool StaysTogether(DdlContext context, TableDef table)
     {

@@ -154,7 +154,6 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
     {
         if (!extras.ContainsKey(table.SpaceId) && !places.Restored.Any(one => one.Oid == table.Oid))
         {
-            context.Writer.LockTable(context.Catalog.PartitionOf(table)?.Root.Table.SpaceId ?? table.SpaceId, TableLockMode.Exclusive);
             context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
             columns[table.SpaceId] = [.. table.Columns];
         }

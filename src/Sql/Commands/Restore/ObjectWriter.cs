@@ -31,13 +31,15 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
         }
     }
 
+    /// <summary>The space of a partition's root in the past; 0 for other objects.</summary>
+    private uint RootOf(CatalogObject past) => places.Past.Catalog.PartitionOf(past.Definition as TableDef)?.Root.Table.SpaceId ?? 0;
+
     private void Tell(CatalogObject past, CatalogObject now)
     {
-        // the rows of a partition are counted with its topmost table
         uint space = (past.Definition as TableDef)?.SpaceId ?? 0;
         RestoreLine line = past.Kind == CatalogKind.Table
             ? new(RestoreLine.Table, past.Name, space, CatalogOids.SpaceOf(now.Oid))
-            : new(RestoreLine.Object, past.Kind.Name, space);
+            : new(RestoreLine.Object, past.Kind.Name, space, RootOf(past));
         report.Add(line with { Name = now.Name });
 
         if (KindRules.Of(past).IsAudited)

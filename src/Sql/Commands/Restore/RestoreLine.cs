@@ -7,7 +7,8 @@ namespace Picodata.Sql.Commands;
 /// <summary>One row of the answer to a RESTORE statement.</summary>
 /// <param name="What">One of the constants of this class.</param>
 /// <param name="Space">Of a table: its space, in the backup where the request names one.</param>
-/// <param name="Number">Of a table: the space that receives its rows. Of a sum: the number of rows.</param>
+/// <param name="Number">Of a table: the space that receives its rows. Of a sum: the number of rows.
+/// Of a partition: the <paramref name="Space"/> of its root, with which its rows are counted.</param>
 public sealed record RestoreLine(string What, string Text, uint Space = 0, long Number = 0)
 {
     /// <summary>A table that waits for its rows, is staged or is restored.</summary>

@@ -67,7 +67,7 @@ internal sealed class RestoreRoots
             && !Has(top.Oid))
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and its rows are stored in {top.StoredName}",
+                SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and is restored only with {top.StoredName}",
                 hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it");
         }
 

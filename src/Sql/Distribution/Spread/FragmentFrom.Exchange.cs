@@ -62,8 +62,6 @@ internal sealed partial class FragmentFrom
     private static bool HashesAlike(SqlType type) => !type.IsUserDefined
         && type.Kind is DatumKind.Bool or DatumKind.Int or DatumKind.Text or DatumKind.Bytes or DatumKind.Uuid or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp;
 
-    private static string FromWhere(PlacedRows rows) => $"FROM {rows.From}{(rows.Conditions.Count == 0 ? "" : " WHERE " + All([.. rows.Conditions]))}";
-
     /// <summary>The equalities of a join that have one side's columns on each side of the sign, over the columns of the relations.</summary>
     private static List<KeyPair> KeyPairs(Joint join, PlacedRows left, PlacedRows right)
     {
@@ -169,7 +167,7 @@ internal sealed partial class FragmentFrom
         IEnumerable<string> notNull = nulls == NullKeys.Dropped ? places.Select(place => $"{written[place]} IS NOT NULL") : [];
         var relation = new ExchangedRelation(sent.Count, [.. values.Select((value, i) => new ExchangedColumn($"c{i}", value.Type))], 0);
         (BoundRange range, string from) = text.Add(relation.Define());
-        sent.Add(new SentRows(range, written!, FromWhere(rows with { Conditions = [.. rows.Conditions, .. notNull] }), [.. text.Parameters], places, count)
+        sent.Add(new SentRows(range, written!, (rows with { Conditions = [.. rows.Conditions, .. notNull] }).FromWhere, [.. text.Parameters], places, count)
         {
             Nulls = nulls,
             Aliases = rows.Aliases,

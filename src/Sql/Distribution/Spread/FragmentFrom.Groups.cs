@@ -102,7 +102,7 @@ internal sealed partial class FragmentFrom
 
         BoundRange range = text.AddSubquery([.. all.Select(column => column.Type)]);
         string selected = string.Join(", ", all.Select((column, i) => $"{column.Sql} AS {range.Columns[i].Name}"));
-        string from = $"(SELECT {selected} {FromWhere(rows)} GROUP BY {string.Join(", ", Enumerable.Range(1, key.Length))}) AS {range.Alias}";
+        string from = $"(SELECT {selected} {rows.FromWhere} GROUP BY {string.Join(", ", Enumerable.Range(1, key.Length))}) AS {range.Alias}";
         return new PlacedRows(from, [], [.. all.Select((_, i) => Column(range, i))])
         {
             Keys = [.. rows.Keys.Where(placed => placed.All(key.Contains)).Select(placed => Array.ConvertAll(placed, column => Column(range, Array.IndexOf(key, column))))],

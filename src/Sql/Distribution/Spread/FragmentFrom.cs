@@ -33,6 +33,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         return node switch
         {
             TableScanNode scan => IsSpread(scan.Table) && Scan(scan) is { Rest.Count: 0 } rows ? rows : null,
+            PartitionScanNode partitions => PartitionUnion.Of(partitions, text, Of),
             MaterialiseNode kept => Of(kept.Input),
             FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
             ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,

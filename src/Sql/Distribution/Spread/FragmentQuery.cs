@@ -78,6 +78,34 @@ internal sealed class FragmentQuery
         return true;
     }
 
+    /// <summary>Selects the outputs of a projection over the rows, or else the rows. False when the places cannot do all of it.</summary>
+    public bool TrySelect(PlanNode node) => Rest.Count == 0
+        && (node is ProjectNode project ? project.Outputs.All(output => TryAdd(output.Expression, output.Name)) : TryAddRow(node.Columns));
+
+    /// <summary>Selects the partial aggregates of each group. Returns the node that merges them; null when there are none.</summary>
+    public AggregateNode? TryAggregate(AggregateNode node)
+    {
+        if (node.GroupingSets.Count > 0 || Rest.Count > 0 || !node.Keys.All(key => TryAdd(key.Expression, key.Name)))
+        {
+            return null;
+        }
+
+        var calls = new List<AggregateCall>();
+        foreach (AggregateCall call in node.Aggregates)
+        {
+            if (TryAdd(call) is not { } merging)
+            {
+                return null;
+            }
+
+            calls.Add(merging);
+        }
+
+        string groups = node.Keys.Count == 0 ? "" : " GROUP BY " + string.Join(", ", Enumerable.Range(1, node.Keys.Count));
+        PlanOutput[] keys = [.. node.Keys.Select((key, i) => new PlanOutput(key.Name, Slot(i)))];
+        return new AggregateNode(Node([], isMerged: false, tail: groups), keys, calls, Sorted: false) { Estimate = node.Estimate };
+    }
+
     /// <summary>Adds what a place gives of an aggregate; null when it cannot be computed in parts.</summary>
     public AggregateCall? TryAdd(AggregateCall call)
     {
@@ -136,7 +164,7 @@ internal sealed class FragmentQuery
             Add("1", "one", SqlType.Int8);
         }
 
-        string sql = $"SELECT {head}{string.Join(", ", selected)} FROM {rows.From}{(rows.Conditions.Count == 0 ? "" : " WHERE " + string.Join(" AND ", rows.Conditions))}{tail}"
+        string sql = $"SELECT {head}{string.Join(", ", selected)} {rows.FromWhere}{tail}"
             + (order.Count == 0 ? "" : " ORDER BY " + string.Join(", ", order.Select(Key))) + limit;
         var node = new FragmentNode(from.Scans, sql, text.Parameters, columns, isMerged ? order : [])
         {

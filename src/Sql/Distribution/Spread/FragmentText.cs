@@ -24,7 +24,6 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
     /// <summary>Adds a table or brought rows; gives what columns are said by, and the text for FROM.</summary>
     public (BoundRange Range, string From) Add(Relation relation)
     {
-        relation = (relation as TableDef)?.Partition?.Root.Table ?? relation;
         var range = new BoundRange($"t{relations.Count}", [.. relation.Columns.Select(column => new RangeColumn(column.Name, column.Type))]);
         string database = relation is TableDef && catalog.Path.Database != DatabaseDef.FirstOid ? Quote(catalog.Database.Name) + "." : "";
         string name = $"{database}{Quote(relation.Schema)}.{Quote(relation.Name)}{(isAlone ? "" : " AS " + range.Alias)}";

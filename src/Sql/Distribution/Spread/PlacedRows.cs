@@ -31,6 +31,8 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     /// <summary>Conditions that could not be written, over the node's row. Only of a single scan.</summary>
     public IReadOnlyList<BoundExpression> Rest { get; init; } = [];
 
+    public string FromWhere => $"FROM {From}{(Conditions.Count == 0 ? "" : " WHERE " + string.Join(" AND ", Conditions))}";
+
     /// <summary>An expression over the node's row, over columns of the relations.</summary>
     public BoundExpression Over(BoundExpression expression) => Over(expression, Row);
 

@@ -43,6 +43,9 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
+        AggregateNode or DistinctNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
+            when KnowTypes && SpreadPartitions.Below(node, isSpread) is { } partitions =>
+            partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, hasOlderMembers), isOrdered),
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),
         TopNNode top => TopN(top),
@@ -57,7 +60,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     public static string PlacesOf(IReadOnlyList<TableScanNode> scans) =>
         scans.All(SpreadAccesses.IsByKey) ? "by the key" : scans[0].Table.Replicaset is { } placed ? $"placed at {placed}" : "all";
 
-    private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Spread is not null && isSpread(table.SpaceId) ? node with { Places = places } : node;
+    private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Holders.Any(holder => holder.Spread is not null && isSpread(holder.SpaceId)) ? node with { Places = places } : node;
 
     /// <summary>True for a join, under conditions and projections.</summary>
     private static bool IsJoin(PlanNode node)
@@ -87,16 +90,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     };
 
     /// <summary>A query whose conditions are all answered elsewhere, with the outputs of a projection over its rows, or the rows as they are.</summary>
-    private FragmentQuery? Selection(PlanNode node)
-    {
-        var project = node as ProjectNode;
-        if (Query(project?.Input ?? node) is not { Rest.Count: 0 } query)
-        {
-            return null;
-        }
-
-        return (project is null ? query.TryAddRow(node.Columns) : project.Outputs.All(output => query.TryAdd(output.Expression, output.Name))) ? query : null;
-    }
+    private FragmentQuery? Selection(PlanNode node) => Query((node as ProjectNode)?.Input ?? node) is { } query && query.TrySelect(node) ? query : null;
 
     /// <summary>The plan over a query's rows; where that is a join which places may not be able to make, with the node as it is without.</summary>
     private PlanNode Together(FragmentQuery query, PlanNode plan, PlanNode node, bool isOrdered)
@@ -163,37 +157,22 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     }
 
     /// <summary>Takes columns away that were only there for the order.</summary>
-    private static PlanNode Cut(PlanNode node, int width) => node.Columns.Count == width ? node : new ProjectNode(
+    public static PlanNode Cut(PlanNode node, int width) => node.Columns.Count == width ? node : new ProjectNode(
         node, [.. node.Columns.Take(width).Select((column, i) => new PlanOutput(column.Name, new BoundSlot(i, column.Type) { Name = column.Name }))]) { Estimate = node.Estimate };
 
     private PlanNode? Aggregate(AggregateNode node, bool isOrdered)
     {
-        if (node.GroupingSets.Count > 0 || Query(node.Input) is not { Rest.Count: 0 } query || !node.Keys.All(key => query.TryAdd(key.Expression, key.Name)))
+        if (Query(node.Input) is not { } query || query.TryAggregate(node) is not { } merged)
         {
             return null;
         }
 
-        var calls = new List<AggregateCall>();
-        foreach (AggregateCall call in node.Aggregates)
-        {
-            if (query.TryAdd(call) is not { } merging)
-            {
-                return null;
-            }
-
-            calls.Add(merging);
-        }
-
-        string groups = node.Keys.Count == 0 ? "" : " GROUP BY " + string.Join(", ", Enumerable.Range(1, node.Keys.Count));
-        PlanOutput[] keys = [.. node.Keys.Select((key, i) => new PlanOutput(key.Name, query.Slot(i)))];
-        PlanNode merged = new AggregateNode(query.Node([], isMerged: false, tail: groups), keys, calls, Sorted: false) { Estimate = node.Estimate };
-        if (node.Sorted && isOrdered)
-        {
-            merged = new SortNode(merged, [.. keys.Select(key => new BoundSortKey(key.Expression, false, true))]) { Estimate = node.Estimate };
-        }
-
-        return Together(query, merged, node, isOrdered);
+        return Together(query, InGroupOrder(merged, node.Sorted && isOrdered), node, isOrdered);
     }
+
+    /// <summary>Sorts the groups of an aggregate if their order is needed.</summary>
+    public static PlanNode InGroupOrder(AggregateNode groups, bool isNeeded) => !isNeeded ? groups
+        : new SortNode(groups, [.. groups.Keys.Select(key => new BoundSortKey(key.Expression, false, true))]) { Estimate = groups.Estimate };
 
     private PlanNode? Distinct(DistinctNode node) =>
         Selection(node.Input) is { Width: > 0 } query ? Together(query, node with { Input = query.Node([], isMerged: false, head: "DISTINCT ") }, node, isOrdered: false) : null;
@@ -244,6 +223,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             NestedLoopJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
             IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for each row"),
             AppendNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered))] },
+            PartitionScanNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered || n.Order.Count > 0))] },
             SetOperationNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, false) },
             WithNode n => n with { Tables = [.. n.Tables.Select(table => table with { Plan = Rewrite(table.Plan, true) })], Body = Rewrite(n.Body, isOrdered) },
             RecursiveUnionNode n => n with { Initial = Rewrite(n.Initial, true), Step = Rewrite(n.Step, true) },

@@ -91,6 +91,7 @@ internal sealed class PipelineCompiler(
         TableScanNode { Lookup: not null } => null,
         FullScanNode { Table.PrimaryIndex: not null } scan => Scan(scan, context => context.OpenCursor(scan.Table.SpaceId, 0, KeyRange.All, false)),
         IndexScanNode { Range: { In: null, InArray: null } } scan => IndexScan(scan),
+        PartitionScanNode scan when PartitionBatches.ScansOf(scan) is { } scans => PartitionScan(scan, scans),
         FilterNode filter => Filtered(Input(filter.Input), filter.Condition, filter),
         ProjectNode project => Project(project),
         HashJoinNode { Kind: not (JoinKind.Right or JoinKind.Full) } join => HashJoin(join, join.LeftKeys, join.RightKeys, join.Residual),
@@ -125,10 +126,46 @@ internal sealed class PipelineCompiler(
 
         bool IsShort(ExecutionContext context) => (Open(context)?.ReadRows(stackalloc long[ShortRange]) ?? 0) < ShortRange;
 
-        IndexCursor? Open(ExecutionContext context)
+        IndexCursor? Open(ExecutionContext context) => PartitionBatches.Open(scan, range, context);
+    }
+
+    /// <summary>All conditions are tested in one stage, also where a partition's index has answered some.</summary>
+    private Pipeline PartitionScan(PartitionScanNode node, TableScanNode[] scans)
+    {
+        (BatchInput table, BatchExpression[] columns) = Table(scans[0].Table, scans[0].Ordinals);
+        RangeShape?[] ranges = [.. scans.Select(scan => scan is IndexScanNode { Range.IsAll: false } ranged ? rangeOf(ranged) : null)];
+        var choice = new ChosenInputs(node, [.. node.Operands.Select(evaluatorOf)]);
+        var rows = new Pipeline(Open, ReadsTable: true, [table], columns)
         {
-            using IEnumerator<KeyRange>? ranges = range?.Ranges(scan.Descending, context);
-            return ranges?.MoveNext() == false ? null : context.OpenCursor(scan.Table.SpaceId, scan.Index.Storage.Id, ranges?.Current ?? KeyRange.All, scan.Descending);
+            Rows = node.Estimate.Cost,
+            Constants = constants,
+            IsShort = IsShort,
+        };
+        return Conditions.Join(node.Conditions!) is { } filter ? Filtered(rows, filter, node) : rows;
+
+        BatchSource Open(BatchWorker worker)
+        {
+            ExecutionContext context = worker.Run.Context;
+            var inputs = new Queue<(IndexCursor?, NodeStatistics?)>();
+            foreach (int place in choice.For(context))
+            {
+                context.Statistics?.Of(scans[place]).Loops += 1;
+                inputs.Enqueue((PartitionBatches.Open(scans[place], ranges[place], context), context.Statistics?.Of(scans[place])));
+            }
+
+            return new PartitionBatches(table, inputs, worker);
+        }
+
+        bool IsShort(ExecutionContext context)
+        {
+            Span<long> found = stackalloc long[ShortRange];
+            IReadOnlyList<int> places = choice.For(context);
+            for (int i = 0; i < places.Count && !found.IsEmpty; i++)
+            {
+                found = found[(PartitionBatches.Open(scans[places[i]], ranges[places[i]], context)?.ReadRows(found) ?? 0)..];
+            }
+
+            return !found.IsEmpty;
         }
     }
 

@@ -8,41 +8,27 @@ namespace Picodata.Sql.Execution;
 /// <summary>A foreign key with its two tables as one catalog has them: finds and locks single rows of either, and words the errors. One thread at a time.</summary>
 internal sealed class KeyLink
 {
-    private readonly TableIndex index;
-    private readonly ColumnCodec[] indexCodecs;
-    private readonly ColumnCodec[] childKeyCodecs;
-    private readonly ColumnCodec[] parentKeyCodecs;
-
-    /// <summary>For each part of the index, its place among the key's columns.</summary>
-    private readonly int[] places;
+    private readonly RowLocator children, parents;
 
     /// <summary>Null when all values of the child are the parent's as they are.</summary>
     private readonly KeyConversion[]? conversions;
-    private readonly RowDecoder childValues;
-    private readonly TupleWriter probe = new();
-    private readonly TupleWriter primary = new();
 
-    /// <summary>For each column of the parent's distribution key, its place in the index.</summary>
-    private int[]? keyInIndex;
+    /// <summary>Decode the key's values, by the space of the child's row.</summary>
+    private readonly Dictionary<uint, RowDecoder> childValues = [];
+    private readonly TupleWriter primary = new();
 
     public KeyLink(CatalogSnapshot catalog, ForeignKey key)
     {
-        Child = catalog.FindTableBySpace(key.Space)!;
-        if (catalog.PartitionOf(Child) is { Parent: not null } leaf)
-        {
-            (Child, key) = (leaf.Reached, ReachedTables.InRoot(leaf, key));
-        }
-
         Key = key;
-        Parent = catalog.FindTableBySpace(key.ParentSpace)!;
-        index = key.IndexIn(Parent) ?? throw NoIndex(Parent);
-        indexCodecs = TableCodecs.OfKey(Parent, index);
-        childKeyCodecs = TableCodecs.OfKey(Child, Child.PrimaryIndex!);
-        parentKeyCodecs = TableCodecs.OfKey(Parent, Parent.PrimaryIndex!);
-        places = [.. index.Parts.Select(part => key.ParentColumns.ToList().IndexOf(part.Ordinal))];
+        Child = catalog.Reached(catalog.FindTableBySpace(key.Space)!);
+        Parent = catalog.Reached(catalog.FindTableBySpace(key.ParentSpace)!);
+        (ChildHolders, ParentHolders) = (Child.Holders, Parent.Holders);
+        Indexes = new ParentIndexes(key, Parent);
+        (children, parents) = (LocatorOf(Child), LocatorOf(Parent));
         KeyConversion[] all = [.. key.Columns.Zip(key.ParentColumns, (own, other) => KeyConversion.Of(key, Child.Columns[own], Parent.Columns[other]))];
         conversions = Array.TrueForAll(all, conversion => conversion.KeepsValues) ? null : all;
-        childValues = RowDecoder.ForColumns(Child, key.Columns);
+
+        RowLocator LocatorOf(TableDef table) => new(table, [.. Enumerable.Range(key.Columns.Count, table.RowKey.Count())]);
     }
 
     public ForeignKey Key { get; }
@@ -50,6 +36,14 @@ internal sealed class KeyLink
     public TableDef Child { get; }
 
     public TableDef Parent { get; }
+
+    /// <inheritdoc cref="TableDef.Holders"/>
+    public IReadOnlyList<TableDef> ChildHolders { get; }
+
+    /// <inheritdoc cref="TableDef.Holders"/>
+    public IReadOnlyList<TableDef> ParentHolders { get; }
+
+    public ParentIndexes Indexes { get; }
 
     /// <summary>Statements over the children of values that a parent had.</summary>
     public KeyStatements ByParentValues => field ??= new KeyStatements(Key, Child, ParentTypes);
@@ -69,13 +63,19 @@ internal sealed class KeyLink
     /// <param name="ordinals">The columns of the values; -1 stands for the whole table.</param>
     public static bool MayRead(UserCatalog users, uint user, TableDef table, IEnumerable<int> ordinals) =>
         !new RowPolicies(users, user).Count(table, user)
-        && ordinals.All(ordinal => RelationRights.MayShow(users, user, table, ShownValues.NumberOf(table, ordinal), []));
+        && ordinals.All(ordinal => RelationRights.MayShow(users, user, table, ordinal + 1, []));
 
-    /// <summary>The key's values in a stored row of the child.</summary>
-    public Datum[] ValuesOf(ReadOnlySpan<byte> child)
+    /// <summary>The key's values in a stored row of one of <see cref="ChildHolders"/>.</summary>
+    public Datum[] ValuesOf(TableDef holder, ReadOnlySpan<byte> child)
     {
-        var values = new Datum[places.Length];
-        childValues.Decode(child, values);
+        if (!childValues.TryGetValue(holder.SpaceId, out RowDecoder? decoder))
+        {
+            int[] ordinals = [.. Key.Columns.Select(ordinal => holder.FindColumn(Child.Columns[ordinal].Name))];
+            childValues[holder.SpaceId] = decoder = RowDecoder.ForColumns(holder, ordinals);
+        }
+
+        var values = new Datum[Key.Columns.Count];
+        decoder.Decode(child, values);
         return values;
     }
 
@@ -84,19 +84,18 @@ internal sealed class KeyLink
         conversions is null ? values : [.. values.Select((value, i) => conversions[i].Convert(value, evaluation))];
 
     /// <summary>Returns the position of the first child whose parent is not in the statement's view, or -1.</summary>
-    /// <param name="children">The key's values in each child.</param>
-    public int FindOrphan(Datum[][] children, EvaluationContext evaluation, Transaction transaction, SpreadRows? spread)
+    /// <param name="rows">The key's values in each child.</param>
+    public int FindOrphan(Datum[][] rows, EvaluationContext evaluation, Transaction transaction, SpreadRows? spread)
     {
-        var keys = new List<ReadOnlyMemory<byte>>(children.Length);
-        while (keys.Count < children.Length && WriteProbe(ToParent(children[keys.Count], evaluation)))
+        Datum[][] wanted = Array.ConvertAll(rows, values => ToParent(values, evaluation));
+        int first = rows.Length;
+        foreach (IGrouping<ParentIndex?, int> group in Enumerable.Range(0, rows.Length).GroupBy(place => Indexes.For(wanted[place])))
         {
-            keys.Add(probe.Written.ToArray());
+            int missing = group.Key?.FindMissing(group.Select(place => wanted[place]), transaction, spread) ?? 0;
+            first = missing < 0 ? first : Math.Min(first, group.ElementAt(missing));
         }
 
-        int missing = spread?.Find(Parent.SpaceId) is { } parents
-            ? spread.Transaction.FindMissing(parents, index.Storage.Id, keys)
-            : keys.FindIndex(key => !transaction.TryGet(Parent.SpaceId, index.Storage.Id, key.Span, out _));
-        return missing >= 0 || keys.Count == children.Length ? missing : keys.Count;
+        return first < rows.Length ? first : -1;
     }
 
     /// <summary>
@@ -106,36 +105,24 @@ internal sealed class KeyLink
     public Task? LockParent(Datum[] values, ExecutionContext context, out bool isFound)
     {
         isFound = false;
-        bool keepsView = context.Transaction.KeepsView;
-        if (!WriteProbe(values) || (keepsView && !context.TryGet(Parent.SpaceId, index.Storage.Id, probe.Written, out _)))
-        {
-            return null;
-        }
-
-        Task? wait = index.IsPrimary ? Lock(Parent, probe.Written, context, out isFound, out _) : LockByIndex(context, out isFound);
-        return wait is null && !isFound && keepsView ? throw WriteTarget.SerializationFailure() : wait;
+        return Indexes.For(values)?.Lock(values, context, out isFound);
     }
 
-    /// <summary>The bucket in which <see cref="LockParent"/> looks for these values; null when no parent can have them.</summary>
-    public int? BucketOfParent(Datum[] values)
-    {
-        SpreadTable table = Parent.Spread!;
-        keyInIndex ??= table.KeyInIndex(index.Ordinals) ?? [];
-        return keyInIndex.Length == 0 ? SpreadTable.AllBuckets
-            : WriteProbe(values) ? BucketHash.Of(probe.Written, keyInIndex, table.BucketCount)
-            : null;
-    }
+    /// <summary>The bucket in which <see cref="LockParent"/> looks for these values; null when it is not known.</summary>
+    public int? BucketOfParent(Datum[] values) => Parent.IsRouted ? null : Indexes.For(values)?.BucketOf(values);
 
-    /// <summary>The primary key of a row of a query of <see cref="Parents"/>.</summary>
-    public ReadOnlyMemory<byte> KeyOfParent(Datum[] row) => primary.WriteRow(parentKeyCodecs, row.AsSpan(places.Length)).ToArray();
+    /// <summary>The space and the primary key of a row of a query of <see cref="Parents"/>.</summary>
+    public (uint Space, ReadOnlyMemory<byte> Key) KeyOfParent(Datum[] row) =>
+        (parents.WriteKey(row, primary)!.SpaceId, primary.Written.ToArray());
 
     /// <summary>Locks a child FOR KEY SHARE. Not null: to be called again behind that.</summary>
     /// <param name="row">As <see cref="KeyStatements.Find"/> gives it.</param>
     /// <param name="values">The key's values when the newest version of the row has them still; else null.</param>
     public Task? LockChild(Datum[] row, ExecutionContext context, out Datum[]? values)
     {
-        Task? wait = Lock(Child, primary.WriteRow(childKeyCodecs, row.AsSpan(places.Length)), context, out bool isFound, out ReadOnlySpan<byte> latest);
-        values = isFound && ValuesOf(latest) is var now && RowEquality.Instance.Equals(now, row[..places.Length]) ? now : null;
+        TableDef holder = children.WriteKey(row, primary)!;
+        Task? wait = context.ShareKey(holder.SpaceId, primary.Written, out ReadOnlySpan<byte> latest);
+        values = !latest.IsEmpty && ValuesOf(holder, latest) is var now && RowEquality.Instance.Equals(now, row[..now.Length]) ? now : null;
         return wait;
     }
 
@@ -164,50 +151,5 @@ internal sealed class KeyLink
         ColumnDef[] columns = [.. ordinals.Select(ordinal => table.Columns[ordinal])];
         IEnumerable<string> texts = values.Zip(columns, (value, column) => value.IsNull ? "null" : TypeCodec.For(column.Type).ToText(value, evaluation.Types));
         return $"({string.Join(", ", columns.Select(column => column.Name))})=({string.Join(", ", texts)}) ";
-    }
-
-    /// <summary>False when no parent can have the values.</summary>
-    private bool WriteProbe(Datum[] values)
-    {
-        probe.Begin(places.Length);
-        for (int i = 0; i < places.Length; i++)
-        {
-            if (values[places[i]].IsNull)
-            {
-                return false;
-            }
-
-            indexCodecs[i].Write(values[places[i]], probe.Output);
-        }
-
-        return true;
-    }
-
-    /// <summary>Locks are on primary keys, so the row is looked for again behind its lock: the values may have gone to another meanwhile.</summary>
-    private Task? LockByIndex(ExecutionContext context, out bool isFound)
-    {
-        byte[] locked = [];
-        while (isFound = context.TryGetLatest(Parent.SpaceId, index.Storage.Id, probe.Written, out ReadOnlySpan<byte> tuple))
-        {
-            byte[] key = PendingChecks.KeyOf(tuple, Parent, Parent.PrimaryIndex!);
-            if (key.AsSpan().SequenceEqual(locked))
-            {
-                break;
-            }
-
-            if (context.ShareKey(Parent.SpaceId, locked = key, out _) is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
-    }
-
-    private static Task? Lock(TableDef table, ReadOnlySpan<byte> key, ExecutionContext context, out bool isFound, out ReadOnlySpan<byte> latest)
-    {
-        Task? wait = context.ShareKey(table.SpaceId, key, out latest);
-        isFound = !latest.IsEmpty;
-        return wait;
     }
 }

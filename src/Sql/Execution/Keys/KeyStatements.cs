@@ -30,7 +30,7 @@ internal sealed class KeyStatements(ForeignKey key, TableDef child, SqlType[] ty
         WithNulls,
     }
 
-    /// <summary>Queries for the children. A row has the key's values, then the child's primary key.</summary>
+    /// <summary>Queries for the children. A row has the key's values, then the child's <see cref="TableDef.RowKey"/>.</summary>
     public IEnumerable<KeyCall> Find(List<Datum[]> values) =>
         Calls(null, values.FindAll(one => !RowEquality.HasNull(one)))
             .Concat(values.Where(one => RowEquality.HasNull(one)).Select(one => new KeyCall(StatementOf(null, Form.WithNulls), one)));
@@ -75,7 +75,7 @@ internal sealed class KeyStatements(ForeignKey key, TableDef child, SqlType[] ty
         string where = string.Join(" AND ", key.Columns.Select(Condition));
         if (cause is null)
         {
-            string columns = List(key.Columns.Concat(child.PrimaryIndex!.Parts.Select(part => part.Ordinal)), ordinal => $"c.{Name(ordinal)}");
+            string columns = List(key.Columns.Concat(child.RowKey), ordinal => $"c.{Name(ordinal)}");
             return $"SELECT {columns} FROM {table}{(isJoin ? $", {given}" : "")} WHERE {where}";
         }
 

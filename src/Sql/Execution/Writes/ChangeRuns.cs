@@ -5,20 +5,19 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>Compiled UPDATE and DELETE by a source.</summary>
-/// <param name="KeySlots">Places of the primary key in the source's row.</param>
-/// <param name="Unique">A target may come up several times (joins): only the first counts.</param>
-/// <param name="Assignments">Sorted by ordinal; empty for DELETE.</param>
-/// <param name="WholeRow">The table's row is needed decoded, for checks or returning.</param>
-internal sealed record ChangeShape(
-    WriteTarget Target, CompiledNode Source, int[] KeySlots, bool Unique, AssignmentShape[] Assignments, Evaluator[] Returning, RowDecoder? WholeRow);
+/// <summary>Compiled UPDATE and DELETE of rows in one space.</summary>
+/// <param name="Mover">Null when no row can leave its leaf.</param>
+internal sealed record ChangeShape(WriteTarget Target, ChangedRowsShape Rows, RowMover? Mover = null)
+{
+    /// <summary>Null unless checks or returning need the table's row decoded.</summary>
+    public RowDecoder? WholeRow { get; } = (Rows.IsDelete ? Target.HasGuards : Target.HasChecks) || Rows.Returning.Length > 0 ? Target.Decoder : null;
+}
 
 /// <summary>
-/// UPDATE and DELETE over found rows, changed while they are found: a statement's reads do not see its own writes. Each row is
-/// locked and must still be what the view showed, else the statement runs again on the newest rows: that is READ COMMITTED's
-/// second look at the condition.
+/// UPDATE and DELETE of found rows in one space. Each row is locked and must still be what the view showed, else the statement runs again
+/// on the newest rows: that is READ COMMITTED's second look at the condition.
 /// </summary>
-internal sealed class ChangeRun : WriteRun
+internal sealed class ChangeRun : ChangingRun
 {
     /// <summary>Owners answer a batch of locks with the rows, so the width of one batch's rows sets the size of the next.</summary>
     private const int FirstBatchRows = 64, MostBatchRows = 1000, BatchBytes = 256 << 10;
@@ -29,49 +28,46 @@ internal sealed class ChangeRun : WriteRun
     private readonly TupleWriter tuple = new();
     private readonly Datum[] values;
     private readonly Datum[] whole;
+    private readonly FoundKeys seen;
+
+    /// <summary>For a spread table, many rows are changed at a time: each question to another place takes its time.</summary>
+    private readonly (SpreadTable Table, List<Datum[]> Rows, List<ReadOnlyMemory<byte>> Keys)? batch;
     private int batchRows = FirstBatchRows;
 
-    public ChangeRun(ChangeShape shape, bool isDelete, ExecutionContext context)
-        : base(context, shape.Returning, shape.Returning.Length)
+    public ChangeRun(ChangeShape shape, ExecutionContext context)
+        : base(shape.Rows, shape.Target.Triggers, context)
     {
         this.shape = shape;
-        this.isDelete = isDelete;
-        values = new Datum[shape.Assignments.Length];
-        whole = new Datum[shape.Target.Width + (shape.Returning.Length > 0 ? shape.Source.Width : 0)];
-        shape.Target.Triggers?.Begin(isDelete ? TriggerKind.Delete : TriggerKind.Update, shape.Assignments, context.Triggers);
+        isDelete = shape.Rows.IsDelete;
+        values = new Datum[shape.Rows.Assignments.Length];
+        whole = new Datum[shape.Target.Width + (shape.Rows.Returning.Length > 0 ? shape.Rows.Source.Width : 0)];
+        seen = new FoundKeys(shape.Rows.MayRepeat);
+        batch = context.Spread?.Find(shape.Target.SpaceId) is { } table ? (table, [], []) : null;
     }
 
-    public override Task? Run()
+    public override Task? Take(RowSource source)
     {
-        if (Context.Spread?.Find(shape.Target.SpaceId) is { } table)
+        if (shape.Rows.Locator.WriteKey(source.Row, key) is null || Context.LeavesAlone(shape.Target.SpaceId, key.Written)
+            || (shape.Rows.MayRepeat && !seen.Add(key.Written.ToArray())))
         {
-            return RunSpread(table);
+            return null;
         }
 
-        var seen = new FoundKeys(shape.Unique);
-        using RowSource source = shape.Source.Open(Context);
-        while (source.MoveNext())
+        if (batch is not var (_, rows, keys))
         {
-            Context.CheckCancelled();
-            if (!TakeKey(source.Row) || (shape.Unique && !seen.Add(key.Written.ToArray())))
-            {
-                continue;
-            }
-
-            Task? wait = LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
-            if (wait is not null)
-            {
-                return wait;
-            }
+            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
         }
 
-        return null;
+        rows.Add(KeptRows.Take(source));
+        keys.Add(key.Written.ToArray());
+        return rows.Count == batchRows ? Complete() : null;
     }
 
-    /// <summary>Changes one row that MERGE has found, and that policies have not been asked about yet.</summary>
-    public Task? ChangeMatched(Datum[] row)
+    public override Task? Complete() => batch is var (table, rows, keys) && rows.Count > 0 ? Change(table, rows, keys) : null;
+
+    public override Task? ChangeMatched(Datum[] row)
     {
-        FoundKeys.Write(row, shape.KeySlots, shape.Target.KeyCodecs, key);
+        shape.Rows.Locator.WriteKey(row, key);
         if (LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) is { } wait)
         {
             return wait;
@@ -80,35 +76,6 @@ internal sealed class ChangeRun : WriteRun
         shape.WholeRow?.Decode(latest, whole);
         shape.Target.Guard(CheckKind.TakenRow, whole, Context);
         return isDelete ? Delete(row, latest) : Update(row, latest);
-    }
-
-    /// <summary>Writes the key of a found row; false when there is nothing to change.</summary>
-    private bool TakeKey(Datum[] row) =>
-        FoundKeys.Write(row, shape.KeySlots, shape.Target.KeyCodecs, key) && !Context.LeavesAlone(shape.Target.SpaceId, key.Written);
-
-    /// <summary>As <see cref="Run"/>, many rows at a time: each question to another place takes its time.</summary>
-    private Task? RunSpread(SpreadTable table)
-    {
-        var seen = new FoundKeys(shape.Unique);
-        var rows = new List<Datum[]>();
-        var keys = new List<ReadOnlyMemory<byte>>();
-        using RowSource source = shape.Source.Open(Context);
-        for (bool hasMore = true; hasMore;)
-        {
-            hasMore = source.MoveNext();
-            if (hasMore && TakeKey(source.Row) && key.Written.ToArray() is var found && seen.Add(found))
-            {
-                rows.Add(KeptRows.Take(source));
-                keys.Add(found);
-            }
-
-            if ((!hasMore || rows.Count == batchRows) && Change(table, rows, keys) is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
     }
 
     private Task? Change(SpreadTable table, List<Datum[]> rows, List<ReadOnlyMemory<byte>> keys)
@@ -133,20 +100,20 @@ internal sealed class ChangeRun : WriteRun
 
     private Task? Update(Datum[] row, ReadOnlySpan<byte> latest)
     {
-        if (shape.Target.Triggers is not null)
+        if (shape.Target.Triggers is not null || shape.Mover is not null)
         {
-            return UpdateWithTriggers(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out Datum[]? changed) ?? Done(row, changed);
+            return UpdateWhole(shape.Target, key.Written, latest, (shape.Rows.Assignments, row), CheckKind.NewRow, out Datum[]? changed, shape.Mover) ?? Done(row, changed);
         }
 
         shape.WholeRow?.Decode(latest, whole);
         for (int i = 0; i < values.Length; i++)
         {
-            whole[shape.Assignments[i].Ordinal] = values[i] = shape.Assignments[i].Value.Evaluate(row, Context);
+            whole[shape.Rows.Assignments[i].Ordinal] = values[i] = shape.Rows.Assignments[i].Value.Evaluate(row, Context);
         }
 
-        shape.Target.Generate(whole, shape.Assignments, values, Context);
-        shape.Target.CheckChanged(whole, latest, shape.Assignments, Context);
-        shape.Target.WriteChanged(latest, shape.Assignments, values, tuple, Context);
+        shape.Target.Generate(whole, shape.Rows.Assignments, values, Context);
+        shape.Target.CheckChanged(whole, latest, shape.Rows.Assignments, Context);
+        shape.Target.WriteChanged(latest, shape.Rows.Assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
@@ -159,7 +126,7 @@ internal sealed class ChangeRun : WriteRun
     private DbException DuplicateOf(IndexDef? index)
     {
         var decoded = new Datum[shape.Target.Width];
-        RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, decoded.Length)).Decode(tuple.Written, decoded);
+        shape.Target.Decoder.Decode(tuple.Written, decoded);
         return shape.Target.UniqueViolation(index, decoded, Context);
     }
 
@@ -187,7 +154,7 @@ internal sealed class ChangeRun : WriteRun
         AffectedRows++;
         if (Returned is not null)
         {
-            row.AsSpan(0, shape.Source.Width).CopyTo(whole.AsSpan(shape.Target.Width));
+            row.AsSpan(0, shape.Rows.Source.Width).CopyTo(whole.AsSpan(shape.Target.Width));
             Return(whole);
         }
 
@@ -241,7 +208,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
     {
         Task? wait = shape.Assignments is null
             ? DeleteWithTriggers(shape.Target, key.Written, latest, out Datum[]? written)
-            : UpdateWithTriggers(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out written);
+            : UpdateWhole(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out written);
         if (written is not null)
         {
             AffectedRows++;
@@ -285,7 +252,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
-            RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, row.Length)).Decode(tuple.Written, row);
+            shape.Target.Decoder.Decode(tuple.Written, row);
         }
 
         Task? wait = Unless(result, shape.Target, row);
@@ -308,13 +275,10 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
     }
 }
 
-/// <summary>A table whose rows FOR UPDATE locks.</summary>
-internal sealed record LockShape(WriteTarget Target, int[] KeySlots);
-
 /// <summary>Compiled FOR UPDATE and FOR SHARE.</summary>
 /// <param name="Count">With SKIP LOCKED: rows to lock at most; rows that are skipped do not count. Null for all.</param>
 /// <param name="Offset">With SKIP LOCKED: locked rows to leave out.</param>
-internal sealed record LockRowsShape(CompiledNode Input, LockShape[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
+internal sealed record LockRowsShape(CompiledNode Input, RowLocator[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
 {
     public required RowLockMode Mode { get; init; }
 }
@@ -351,15 +315,15 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
     private Task? LockAll(Datum[] row, out bool skip)
     {
         skip = false;
-        foreach (LockShape target in shape.Targets)
+        foreach (RowLocator target in shape.Targets)
         {
-            if (!FoundKeys.Write(row, target.KeySlots, target.Target.KeyCodecs, writer))
+            if (target.WriteKey(row, writer) is not { } table)
             {
                 continue;
             }
 
             ReadOnlySpan<byte> key = writer.Written;
-            uint space = target.Target.SpaceId;
+            uint space = table.SpaceId;
             if (Context.LeavesAlone(space, key) || Context.Changed.HasInside(space, key))
             {
                 skip = true;
@@ -383,10 +347,10 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
                 Context.Evaluation.NeedsHome |= isUncertain;
                 return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
                     ? null
-                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{target.Target.Table.Name}\"");
+                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{table.Name}\"");
             }
 
-            if (Unless(result, target.Target, null) is { } wait)
+            if (WaitFor(result, null, null, Context) is { } wait)
             {
                 return wait;
             }

@@ -5,14 +5,11 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>Compiled INSERT.</summary>
-internal sealed record InsertShape(
-    WriteTarget Target, CompiledNode? Source, Evaluator[] Values, ConflictAction Action, TableIndex? Arbiter, AssignmentShape[] Assignments, Evaluator? Where, Evaluator[] Returning);
+/// <summary>Compiled INSERT into one space.</summary>
+internal sealed record InsertShape(WriteTarget Target, InsertedRows Rows);
 
-/// <summary>
-/// INSERT, with what ON CONFLICT asks for. The source may read the table that is written: a statement's reads do not see its own writes.
-/// </summary>
-internal sealed class InsertRun : WriteRun
+/// <summary>INSERT into one space, with what ON CONFLICT asks for.</summary>
+internal sealed class InsertRun : InsertingRun
 {
     private readonly InsertShape shape;
     private readonly Datum[] row;
@@ -25,58 +22,20 @@ internal sealed class InsertRun : WriteRun
     private bool isWaiting;
 
     public InsertRun(InsertShape shape, ExecutionContext context)
-        : base(context, shape.Returning, shape.Returning.Length)
+        : base(shape.Rows, shape.Target.Table, shape.Target.Triggers, context)
     {
         this.shape = shape;
         row = new Datum[shape.Target.Width];
-        pending = shape.Action == ConflictAction.Fail && !context.CallsRoutines && context.Spread?.Find(shape.Target.SpaceId) is { } table ? new PendingInserts(table, shape.Target, context) : null;
-        BeginTriggers(shape.Target.Triggers);
+        pending = shape.Rows.Action == ConflictAction.Fail && !context.CallsRoutines && context.Spread?.Find(shape.Target.SpaceId) is { } table ? new PendingInserts(table, shape.Target, context) : null;
     }
 
-    /// <summary>Place of the row that an error was about, counted over all calls of <see cref="Add"/>.</summary>
-    public int FailedAt => pending?.FailedAt ?? (int)AffectedRows;
+    public override int FailedAt => pending?.FailedAt ?? (int)AffectedRows;
 
-    public override Task? Run() => Add() ?? Complete();
+    public override bool HasPending => pending is { Count: > 0 };
 
-    /// <summary>Takes in all rows of the source; some may be left for <see cref="Complete"/>.</summary>
-    public Task? Add()
-    {
-        try
-        {
-            return shape.Source is null ? Insert([]) : AddAll(shape.Source);
-        }
-        catch (DbException) when (pending is { Count: > 0 })
-        {
-            // the rows before this one come first: with an error of their own, or a lock to wait for
-            if (pending.Send() is { } wait)
-            {
-                return wait;
-            }
+    public override Task? Complete() => pending?.Send();
 
-            throw;
-        }
-    }
-
-    /// <summary>Everything that was taken in is written when this gives null.</summary>
-    public Task? Complete() => pending?.Send();
-
-    private Task? AddAll(CompiledNode from)
-    {
-        using RowSource source = from.Open(Context);
-        while (source.MoveNext())
-        {
-            Context.CheckCancelled();
-            if (Insert(source.Row) is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Inserts one row of the source.</summary>
-    public Task? Insert(Datum[] from)
+    public override Task? Insert(Datum[] from)
     {
         if (!isWaiting && !Prepare(from))
         {
@@ -88,38 +47,23 @@ internal sealed class InsertRun : WriteRun
         return wait;
     }
 
-    private void BeginTriggers(TableTriggers? triggers)
-    {
-        if (shape.Action == ConflictAction.Replace && triggers?.Has(TriggerKind.Update | TriggerKind.Delete) == true)
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, $"ON CONFLICT DO REPLACE is not supported for table \"{shape.Target.Table.Name}\", which has triggers for UPDATE or DELETE",
-                hint: "use ON CONFLICT DO UPDATE");
-        }
-
-        triggers?.Begin(TriggerKind.Insert, [], Context.Triggers);
-        if (triggers is not null && shape.Action == ConflictAction.Update)
-        {
-            // behind the rows those of UPDATE fire first
-            triggers.Begin(TriggerKind.Update, shape.Assignments, Context.Triggers);
-            List<TriggerEvent> ofInsert = Context.Triggers.OfStatement.FindAll(cause => cause.Event == TriggerKind.Insert);
-            Context.Triggers.OfStatement.RemoveAll(ofInsert.Contains);
-            Context.Triggers.OfStatement.AddRange(ofInsert);
-        }
-    }
-
     /// <summary>Computes the new row. False when a trigger leaves it out.</summary>
     private bool Prepare(Datum[] from)
     {
         for (int i = 0; i < row.Length; i++)
         {
-            row[i] = shape.Values[i].Evaluate(from, Context);
+            row[i] = shape.Rows.Values[i].Evaluate(from, Context);
         }
 
         if (shape.Target.Triggers?.Before(TriggerKind.Insert, null, row, [], Context.Triggers) == false)
         {
             Context.Triggers.Skipped++;
             return false;
+        }
+
+        if (shape.Target.Triggers is not null)
+        {
+            shape.Target.Bound?.RequireAfterTriggers(row, Context);
         }
 
         return true;
@@ -143,8 +87,8 @@ internal sealed class InsertRun : WriteRun
             return full;
         }
 
-        WriteResult result = shape.Target.Insert(tuple.Written, shape.Action, shape.Arbiter, Context);
-        if (result.Outcome == WriteOutcome.Duplicate && shape.Action != ConflictAction.Fail)
+        WriteResult result = shape.Target.Insert(tuple.Written, shape.Rows.Action, shape.Rows.Arbiter, Context);
+        if (result.Outcome == WriteOutcome.Duplicate && shape.Rows.Action != ConflictAction.Fail)
         {
             return Resolve(result.Index);
         }
@@ -164,7 +108,7 @@ internal sealed class InsertRun : WriteRun
     /// <summary>DO UPDATE must not meet a row that the same command wrote.</summary>
     private void Touch()
     {
-        if (shape.Action == ConflictAction.Update)
+        if (shape.Rows.Action == ConflictAction.Update)
         {
             touched ??= new FoundKeys(true);
             shape.Target.WriteKey(row, key);
@@ -175,13 +119,13 @@ internal sealed class InsertRun : WriteRun
     private Task? Resolve(IndexDef? taken)
     {
         TableIndex index = shape.Target.IndexOf(taken);
-        if (shape.Arbiter is { } arbiter && arbiter.Storage.Id != index.Storage.Id)
+        if (shape.Rows.Arbiter is { } arbiter && arbiter.Storage.Id != index.Storage.Id)
         {
             // the index that the statement names decides, whichever was looked at first
             index = !arbiter.IsExclusion && IsTaken(arbiter) ? arbiter : throw shape.Target.UniqueViolation(taken, row, Context);
         }
 
-        if (shape.Action == ConflictAction.Nothing)
+        if (shape.Rows.Action == ConflictAction.Nothing)
         {
             // 40001 when the row in the way is one that the transaction cannot see
             return Context.Transaction.KeepsView && !index.IsExclusion ? LockTaken(index, out _, out _) : null;
@@ -193,7 +137,7 @@ internal sealed class InsertRun : WriteRun
             return wait;
         }
 
-        return shape.Action == ConflictAction.Replace ? Replace(index, takenKey, old) : Update(takenKey, old);
+        return shape.Rows.Action == ConflictAction.Replace ? Replace(index, takenKey, old) : Update(takenKey, old);
     }
 
     private bool IsTaken(TableIndex index)
@@ -279,32 +223,32 @@ internal sealed class InsertRun : WriteRun
 
         int width = shape.Target.Width;
         var both = new Datum[2 * width];
-        RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, width)).Decode(old, both);
+        shape.Target.Decoder.Decode(old, both);
         row.CopyTo(both, width);
         shape.Target.Guard(CheckKind.TakenRow, both, Context);
         shape.Target.Guard(CheckKind.TakenThroughView, both, Context);
-        if (shape.Where is not null && !shape.Where.Holds(both, Context))
+        if (shape.Rows.Where is not null && !shape.Rows.Where.Holds(both, Context))
         {
             return null;
         }
 
         if (shape.Target.Triggers is not null)
         {
-            return UpdateWithTriggers(shape.Target, takenKey, old, (shape.Assignments, both), CheckKind.ChangedRow, out Datum[]? written) ?? Updated(takenKey, written);
+            return UpdateWhole(shape.Target, takenKey, old, (shape.Rows.Assignments, both), CheckKind.ChangedRow, out Datum[]? written) ?? Updated(takenKey, written);
         }
 
         Datum[] changed = both.AsSpan(0, width).ToArray();
-        var values = new Datum[shape.Assignments.Length];
+        var values = new Datum[shape.Rows.Assignments.Length];
         for (int i = 0; i < values.Length; i++)
         {
-            values[i] = shape.Assignments[i].Value.Evaluate(both, Context);
-            changed[shape.Assignments[i].Ordinal] = values[i];
+            values[i] = shape.Rows.Assignments[i].Value.Evaluate(both, Context);
+            changed[shape.Rows.Assignments[i].Ordinal] = values[i];
         }
 
-        shape.Target.Route?.RequireSameLeaf(both, changed, Context);
-        shape.Target.Generate(changed, shape.Assignments, values, Context);
+        shape.Target.Bound?.RequireAfterConflict(changed, Context);
+        shape.Target.Generate(changed, shape.Rows.Assignments, values, Context);
         shape.Target.Check(changed, Context, CheckKind.ChangedRow);
-        shape.Target.WriteChanged(old, shape.Assignments, values, tuple, Context);
+        shape.Target.WriteChanged(old, shape.Rows.Assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(takenKey, tuple.Written, Context);
         return Unless(result, shape.Target, changed) ?? Updated(takenKey, changed);
     }

@@ -88,7 +88,7 @@ internal sealed class KeyChanges(bool isOff)
 
         foreach (KeyBatch known in Batches)
         {
-            if (ReferenceEquals(known.Key, key) && known.Kind == kind)
+            if (known.Key.Oid == key.Oid && known.Kind == kind)
             {
                 return known.Add(values, newValues);
             }

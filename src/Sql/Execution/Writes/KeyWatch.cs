@@ -10,30 +10,20 @@ internal sealed class KeyWatch
     private readonly Side[] own;
     private readonly Side[] referring;
 
-    /// <summary>Null unless a leaf has a key of its own, which is for its rows alone.</summary>
-    private readonly (PartitionRoute Route, TableDef Table, RowDecoder Whole)? leaves;
-
-    private KeyWatch(TableDef table, PartitionRoute? route)
+    private KeyWatch(TableDef table)
     {
-        leaves = route is not null && table.ForeignKeys.Any(key => key.HasRootOrdinals) ? (route, table, RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count))) : null;
         own = [.. table.ForeignKeys.Where(key => !key.IsOffAtChild).Select(key => new Side(key, table, [.. key.Columns]))];
         referring = [.. table.ReferringKeys.Where(key => !key.IsOffAtParent).Select(key => new Side(key, table, [.. key.ParentColumns]))];
     }
 
     /// <summary>Null for a table that no foreign key concerns.</summary>
-    public static KeyWatch? Of(TableDef table, PartitionRoute? route) => table.HasKeys ? new KeyWatch(table, route) : null;
+    public static KeyWatch? Of(TableDef table) => table.HasKeys ? new KeyWatch(table) : null;
 
     /// <param name="row">Its slots are the table's ordinals.</param>
     public void Inserted(Datum[] row, ExecutionContext context)
     {
-        uint? leaf = leaves?.Route.Find(row, context).Table.SpaceId;
         foreach (Side side in own)
         {
-            if (side.Key.HasRootOrdinals && side.Key.Space != leaf)
-            {
-                continue;
-            }
-
             var values = new Datum[side.Ordinals.Length];
             for (int i = 0; i < values.Length; i++)
             {
@@ -54,12 +44,24 @@ internal sealed class KeyWatch
             }
         }
 
-        uint? leaf = LeafOf(tuple, context);
         foreach (Side side in own)
         {
-            if (side.Key.HasRootOrdinals ? side.Key.Space == leaf && (side.Differ(old, tuple) || LeafOf(old, context) != leaf) : side.Differ(old, tuple))
+            if (side.Differ(old, tuple))
             {
                 Refers(side.Key, side.ValuesOf(tuple), context);
+            }
+        }
+    }
+
+    /// <summary>Notes a row that comes from another leaf, for the keys that refer to their root.</summary>
+    public void MovedFrom(KeyWatch from, ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        for (int i = 0; i < referring.Length; i++)
+        {
+            if (from.referring[i].ValuesOf(old) is var values && !RowEquality.HasNull(values))
+            {
+                ForeignKey key = referring[i].Key;
+                context.NoteKey(key, KeyEvent.Updated, values, key.OnUpdate == KeyAction.Cascade ? referring[i].ValuesOf(tuple) : null);
             }
         }
     }
@@ -77,18 +79,6 @@ internal sealed class KeyWatch
 
     /// <summary>False for values of a child that need no parent.</summary>
     public static bool NeedsParent(ForeignKey key, Datum[] values) => key.IsMatchFull ? !Array.TrueForAll(values, value => value.IsNull) : !RowEquality.HasNull(values);
-
-    private uint? LeafOf(ReadOnlySpan<byte> tuple, ExecutionContext context)
-    {
-        if (leaves is not var (route, table, whole))
-        {
-            return null;
-        }
-
-        var row = new Datum[table.Columns.Count];
-        whole.Decode(tuple, row);
-        return route.Find(row, context).Table.SpaceId;
-    }
 
     private static void Refers(ForeignKey key, Datum[] values, ExecutionContext context)
     {

@@ -53,7 +53,7 @@ internal sealed class PendingInserts(SpreadTable table, WriteTarget target, Exec
             case WriteOutcome.Duplicate:
                 rows.Clear();
                 var row = new Datum[target.Width];
-                RowDecoder.InPlace(target.Table, Enumerable.Range(0, row.Length)).Decode(refused.Span, row);
+                target.Decoder.Decode(refused.Span, row);
                 throw target.UniqueViolation(result.Index, row, context);
             default:
                 throw WriteTarget.SerializationFailure();

@@ -6,9 +6,9 @@ namespace Picodata.Sql.Execution;
 /// <summary>The values that the detail of an error may show. Defaults and triggers may have put in what the user cannot read.</summary>
 internal static class ShownValues
 {
-    /// <summary>Whether the user may read all these columns of the table.</summary>
+    /// <summary>Whether the user may read all these columns of the table. -1 stands for the whole table.</summary>
     public static bool AreReadable(TableDef table, IEnumerable<int> ordinals, ExecutionContext context) =>
-        ordinals.All(ordinal => MayShow(table, NumberOf(table, ordinal), context, []));
+        ordinals.All(ordinal => MayShow(table, ordinal + 1, context, []));
 
     /// <summary>The row, or those of its columns that the user may read or has given. Null if there are none.</summary>
     public static string? FailingRow(TableDef table, Datum[] row, ExecutionContext context)
@@ -16,7 +16,7 @@ internal static class ShownValues
         int[] visible = [.. Enumerable.Range(0, Math.Min(row.Length, table.Columns.Count)).Where(i => !table.Columns[i].IsHidden)];
         bool isWhole = MayShow(table, 0, context, []);
         int[] shown =
-            isWhole ? visible : Array.FindAll(visible, ordinal => MayShow(table, NumberOf(table, ordinal), context, context.Accesses));
+            isWhole ? visible : Array.FindAll(visible, ordinal => MayShow(table, ordinal + 1, context, context.Accesses));
         string names = isWhole ? "" : $"({string.Join(", ", shown.Select(ordinal => table.Columns[ordinal].Name))}) = ";
         string values = string.Join(", ", shown.Select(ordinal => Text(row[ordinal], table.Columns[ordinal].Type, context)));
         return isWhole || shown.Length > 0 ? $"Failing row contains {names}({values})." : null;
@@ -24,8 +24,6 @@ internal static class ShownValues
 
     public static string Text(in Datum value, SqlType type, ExecutionContext context) =>
         value.IsNull ? "null" : TypeCodec.For(type).ToText(value, context.Evaluation.Types);
-
-    public static int NumberOf(TableDef table, int ordinal) => ordinal < 0 ? 0 : (table.Partition?.OwnOrdinal(ordinal) ?? ordinal) + 1;
 
     private static bool MayShow(TableDef table, int number, ExecutionContext context, IEnumerable<RelationAccess> accesses) =>
         context.Evaluation.FindFeature<OwnerRights>() is not { Reader: var user }

@@ -27,9 +27,6 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
     /// <summary>An estimate of its memory.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The one that is writing.</summary>
-    public ExecutionContext? Execution { get; set; }
-
     /// <param name="firing">As <see cref="StoredTrigger.Firing"/>.</param>
     public bool Fires(char firing) => firing == 'A' || firing == (isReplica ? 'R' : 'O');
 
@@ -41,33 +38,31 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
 }
 
 /// <summary>The triggers of a table as its writes fire them. Rows are arrays whose slots are the ordinals of the table's columns. Immutable.</summary>
-internal sealed partial class TableTriggers
+internal sealed class TableTriggers
 {
     private const int EventBytes = 96;
 
     private readonly TableDef table;
     private readonly TriggerCall[] calls;
 
-    /// <summary>Some trigger is switched for a partition (<see cref="InheritedTriggers"/>).</summary>
-    private readonly bool hasCopies;
-
     /// <summary>The ordinal of each field of NEW and OLD.</summary>
     private readonly int[] visible;
 
-    private TableTriggers(TableDef table, PartitionRoute? route)
+    /// <summary>For a leaf of a routed table: the triggers of that table, and the way to its rows. Else null.</summary>
+    private readonly (TableTriggers Triggers, NamedColumns Columns)? routed;
+
+    private TableTriggers(TableDef table, (TableTriggers, NamedColumns)? routed)
     {
-        this.table = table;
-        this.route = route;
-        hasCopies = table.Triggers.Any(trigger => trigger.IsInherited);
+        (this.table, this.routed) = (table, routed);
         calls = [.. table.Triggers.Where(trigger => !trigger.IsInherited).Select(trigger => new TriggerCall(trigger, (Relation?)table.View ?? table))];
         visible = [.. Enumerable.Range(0, table.Columns.Count).Where(ordinal => !table.Columns[ordinal].IsHidden)];
     }
 
-    /// <summary>Of the whole row.</summary>
-    public RowDecoder Decoder => field ??= RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count));
-
     /// <summary>Null for a table without triggers.</summary>
-    public static TableTriggers? Of(TableDef table, PartitionRoute? route = null) => table.Triggers.Count == 0 ? null : new TableTriggers(table, route);
+    public static TableTriggers? Of(TableDef table) => table.Triggers.Count == 0 ? null : new TableTriggers(table, null);
+
+    /// <summary>For a routed table: the row triggers of one leaf, which also fill the transition tables of this one.</summary>
+    public TableTriggers OfLeaf(TableDef store, NamedColumns columns) => new(store, (this, columns));
 
     /// <summary>Whether a trigger is about one of these events.</summary>
     public bool Has(TriggerKind events) => Array.Exists(calls, call => (call.Trigger.Kind & events) != 0);
@@ -77,12 +72,12 @@ internal sealed partial class TableTriggers
     public void Begin(TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending)
     {
         bool keepsRows = Array.Exists(calls, call => call.Tables.Count > 0 && call.Trigger.Kind.HasFlag(kind));
-        if (!pending.Begun.TryAdd((table.Oid, kind), keepsRows ? new ChangedRows([], []) : null))
+        if (routed is not null || !pending.Begun.TryAdd((table.Oid, kind), keepsRows ? new ChangedRows([], []) : null))
         {
             return;
         }
 
-        foreach (TriggerCall call in calls.Where(call => !call.Trigger.Kind.HasFlag(TriggerKind.Row) && Concerns(call.Trigger, kind, assigned, pending, leaf: null)))
+        foreach (TriggerCall call in calls.Where(call => !call.Trigger.Kind.HasFlag(TriggerKind.Row) && Concerns(call.Trigger, kind, assigned, pending)))
         {
             var cause = new TriggerEvent(call, kind, Datum.Null, Datum.Null, pending.Begun[(table.Oid, kind)]);
             if (!pending.Calls.Holds(cause))
@@ -104,21 +99,17 @@ internal sealed partial class TableTriggers
     /// <summary>Fires the BEFORE triggers for a row, or the INSTEAD OF triggers of a view, which may change the new one. False when one says that the row is to be left out.</summary>
     /// <param name="old">Null for INSERT.</param>
     /// <param name="row">Null for DELETE.</param>
-    public bool Before(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending) =>
-        route is null ? FireBefore(kind, old, row, assigned, pending, null) : BeforeInLeaves(kind, old, row, assigned, pending);
-
-    /// <param name="leaf">The row's partition; null for a table that has none.</param>
-    private bool FireBefore(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf)
+    public bool Before(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending)
     {
         foreach (TriggerCall call in calls)
         {
             if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | (table.View is null ? TriggerKind.Before : TriggerKind.Instead))
-                || !Concerns(call.Trigger, kind, assigned, pending, leaf))
+                || !Concerns(call.Trigger, kind, assigned, pending))
             {
                 continue;
             }
 
-            var cause = new TriggerEvent(call, kind, Record(old, call), Record(row, call)) { Leaf = leaf?.Table };
+            var cause = new TriggerEvent(call, kind, Record(old, call), Record(row, call));
             Datum returned = pending.Calls.Holds(cause) ? pending.Calls.Fire(cause) : row is null ? cause.Old : cause.New;
             if (returned.IsNull)
             {
@@ -137,32 +128,38 @@ internal sealed partial class TableTriggers
     /// <summary>Notes a row that was written, for the AFTER triggers. Their conditions are looked at now.</summary>
     public void After(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending)
     {
+        if (routed is var (whole, columns) && pending.Begun[(whole.table.Oid, kind)] is not null)
+        {
+            whole.KeepChange(kind, old is null ? null : columns.ToNamed(old), row is null ? null : columns.ToNamed(row), pending);
+        }
+
+        QueueAfter(kind, old, row, assigned, pending, routed is null ? KeepChange(kind, old, row, pending) : null);
+    }
+
+    /// <summary>Adds a written row to the transition tables. Returns its records; null when no trigger has such tables.</summary>
+    public (Datum Old, Datum New)? KeepChange(TriggerKind kind, Datum[]? old, Datum[]? row, PendingTriggers pending)
+    {
         ChangedRows? changes = pending.Begun[(table.Oid, kind)];
         (Datum Old, Datum New)? kept = changes is null ? null : Keep(old, row, pending);
         changes?.Old.AddRange(old is null ? [] : [kept!.Value.Old.AsRecord]);
         changes?.New.AddRange(row is null ? [] : [kept!.Value.New.AsRecord]);
-        (Partition? from, Partition? to) = (LeafOf(old, pending), LeafOf(row, pending));
-        if (kind == TriggerKind.Update && from != to)
-        {
-            NoteAfter(TriggerKind.Delete, (old, null), [], pending, from, null);
-            NoteAfter(TriggerKind.Insert, (null, row), [], pending, to, null);
-            return;
-        }
-
-        NoteAfter(kind, (old, row), assigned, pending, from ?? to, kept);
+        return kept;
     }
 
-    private void NoteAfter(TriggerKind kind, (Datum[]? Old, Datum[]? New) rows, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf, (Datum Old, Datum New)? kept)
+    /// <summary>As <see cref="After"/>, without the transition tables.</summary>
+    public void QueueAfter(
+        TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending,
+        (Datum Old, Datum New)? kept = null)
     {
         foreach (TriggerCall call in calls)
         {
-            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending, leaf))
+            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending))
             {
                 continue;
             }
 
-            kept ??= Keep(rows.Old, rows.New, pending);
-            var cause = new TriggerEvent(call, kind, kept.Value.Old, kept.Value.New, pending.Begun.GetValueOrDefault((table.Oid, kind))) { Leaf = leaf?.Table };
+            kept ??= Keep(old, row, pending);
+            var cause = new TriggerEvent(call, kind, kept.Value.Old, kept.Value.New, pending.Begun.GetValueOrDefault((table.Oid, kind)));
             if (pending.Calls.Holds(cause))
             {
                 pending.Charge(EventBytes);
@@ -177,8 +174,8 @@ internal sealed partial class TableTriggers
         return (Record(old, calls[0]), Record(row, calls[0]));
     }
 
-    private bool Concerns(StoredTrigger trigger, TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf) =>
-        trigger.Kind.HasFlag(kind) && IsFor(leaf, trigger) && pending.Fires(hasCopies && leaf is not null ? PartitionTriggers.FiringIn(leaf, trigger) : trigger.Firing)
+    private bool Concerns(StoredTrigger trigger, TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending) =>
+        trigger.Kind.HasFlag(kind) && pending.Fires(trigger.Firing)
         && (kind != TriggerKind.Update || trigger.Columns.Count == 0 || assigned.Any(assignment => trigger.Columns.Contains(table.Columns[assignment.Ordinal].Name)));
 
     private Datum Record(Datum[]? row, TriggerCall call) => row is null ? Datum.Null : Datum.Record(Array.ConvertAll(visible, ordinal => row[ordinal]), call.Row.Shape);
@@ -189,13 +186,5 @@ public sealed partial class ExecutionContext
     /// <summary>Null while the execution has not come to a table with triggers.</summary>
     internal PendingTriggers? PendingTriggers { get; set; }
 
-    internal PendingTriggers Triggers
-    {
-        get
-        {
-            PendingTriggers ??= new PendingTriggers(Evaluation, Memory);
-            PendingTriggers.Execution = this;
-            return PendingTriggers;
-        }
-    }
+    internal PendingTriggers Triggers => PendingTriggers ??= new PendingTriggers(Evaluation, Memory);
 }

@@ -65,9 +65,6 @@ internal sealed record ChangedRows(List<Datum[]> Old, List<Datum[]> New);
 /// <param name="Changes">Null unless the trigger has REFERENCING.</param>
 internal sealed record TriggerEvent(TriggerCall Call, TriggerKind Event, Datum Old, Datum New, ChangedRows? Changes = null)
 {
-    /// <summary>The partition of the row, which the function is told as its table; null where there is none.</summary>
-    public TableDef? Leaf { get; init; }
-
     /// <summary>Of a deferred event: the owner whose code has caused it; null for the session's own user.</summary>
     public CodeOwner? Owner { get; init; }
 }

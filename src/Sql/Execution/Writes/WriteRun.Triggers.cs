@@ -5,18 +5,20 @@ using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
 
-// UPDATE and DELETE of a locked row of a table with triggers: these see whole rows, and may change any column.
+// UPDATE and DELETE of a locked row that is decoded as a whole: for triggers, which may change any column, or to move it to another leaf.
 internal abstract partial class WriteRun
 {
     /// <summary>Null when done; else what to wait for before the statement is run again.</summary>
     /// <param name="set">The assignments, and the row that they are computed over.</param>
     /// <param name="kind">Of the policies that the new row must pass.</param>
     /// <param name="changed">The new row; null when a trigger has left the row as it is.</param>
-    protected Task? UpdateWithTriggers(
-        WriteTarget target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> latest, (AssignmentShape[] Assignments, Datum[] Over) set, CheckKind kind, out Datum[]? changed)
+    /// <param name="mover">Null when the row has to stay in its table.</param>
+    protected Task? UpdateWhole(
+        WriteTarget target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> latest, (AssignmentShape[] Assignments, Datum[] Over) set, CheckKind kind, out Datum[]? changed,
+        RowMover? mover = null)
     {
         var old = new Datum[target.Width];
-        target.Triggers!.Decoder.Decode(latest, old);
+        target.Decoder.Decode(latest, old);
         Datum[] row = [.. old];
         foreach (AssignmentShape assignment in set.Assignments)
         {
@@ -24,14 +26,20 @@ internal abstract partial class WriteRun
         }
 
         changed = null;
-        if (kind == CheckKind.ChangedRow)
-        {
-            target.Route?.RequireSameLeaf(old, row, Context);
-        }
-
-        if (!target.Triggers.Before(TriggerKind.Update, old, row, set.Assignments, Context.Triggers))
+        if (target.Triggers?.Before(TriggerKind.Update, old, row, set.Assignments, Context.Triggers) == false)
         {
             return null;
+        }
+
+        if (kind == CheckKind.ChangedRow)
+        {
+            target.Bound?.RequireAfterConflict(row, Context);
+        }
+        else if (mover is not null && !target.Bound!.Holds(row, Context))
+        {
+            Task? blocked = mover.Move(target, key, latest, (old, row), Context, out bool isMoved);
+            changed = isMoved ? row : null;
+            return blocked;
         }
 
         target.Generate(row, [], [], Context);
@@ -50,7 +58,8 @@ internal abstract partial class WriteRun
             return wait;
         }
 
-        target.Triggers.After(TriggerKind.Update, old, changed = row, set.Assignments, Context.Triggers);
+        changed = row;
+        target.Triggers?.After(TriggerKind.Update, old, row, set.Assignments, Context.Triggers);
         return null;
     }
 
@@ -59,9 +68,9 @@ internal abstract partial class WriteRun
     protected Task? DeleteWithTriggers(WriteTarget target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> latest, out Datum[]? deleted)
     {
         var old = new Datum[target.Width];
-        target.Triggers!.Decoder.Decode(latest, old);
+        target.Decoder.Decode(latest, old);
         deleted = null;
-        if (!target.Triggers.Before(TriggerKind.Delete, old, null, [], Context.Triggers))
+        if (!target.Triggers!.Before(TriggerKind.Delete, old, null, [], Context.Triggers))
         {
             return null;
         }

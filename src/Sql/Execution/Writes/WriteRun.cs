@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
-using Picodata.Sql.Types;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
@@ -16,7 +15,7 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
     protected ExecutionContext Context { get; } = context;
 
     /// <summary>Rows written.</summary>
-    public long AffectedRows { get; protected set; }
+    public virtual long AffectedRows { get; protected set; }
 
     /// <summary>Rows of RETURNING (or of a query that locks rows); null when the statement gives none.</summary>
     public List<Datum[]>? Returned { get; private protected set; } = returnWidth > 0 ? [] : null;
@@ -26,6 +25,9 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
 
     /// <summary>Runs the writes. Null when done; else what to wait for before the statement is run again.</summary>
     public abstract Task? Run();
+
+    /// <summary>Adds its rows of RETURNING to those of the run that it is a part of.</summary>
+    public void ReturnInto(WriteRun whole) => Returned = whole.Returned;
 
     /// <summary>Keeps a row of RETURNING, computed over a row.</summary>
     protected void Return(Datum[] over)
@@ -46,7 +48,11 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
     }
 
     /// <summary>The outcomes that end a statement or make it wait; null when the write was done.</summary>
-    protected Task? Unless(in WriteResult result, WriteTarget target, Datum[]? row)
+    protected Task? Unless(in WriteResult result, WriteTarget target, Datum[]? row) => WaitFor(result, target, row, Context);
+
+    /// <inheritdoc cref="Unless"/>
+    /// <param name="target">Null for a lock, which meets no duplicate.</param>
+    public static Task? WaitFor(in WriteResult result, WriteTarget? target, Datum[]? row, ExecutionContext context)
     {
         switch (result.Outcome)
         {
@@ -57,7 +63,7 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
             case WriteOutcome.Gone:
                 return Again();
             case WriteOutcome.Duplicate:
-                throw target.UniqueViolation(result.Index, row!, Context);
+                throw target!.UniqueViolation(result.Index, row!, context);
             default:
                 throw WriteTarget.SerializationFailure();
         }
@@ -83,21 +89,4 @@ internal sealed class FoundKeys(bool unique)
     public bool Add(byte[] key) => seen is null || seen.Add(key);
 
     public bool Contains(byte[] key) => seen is not null && seen.Contains(key);
-
-    /// <summary>Writes the key of a found row; false when a value is NULL (the row of an outer join that is not there).</summary>
-    public static bool Write(Datum[] row, int[] slots, ColumnCodec[] codecs, TupleWriter writer)
-    {
-        writer.Begin(slots.Length);
-        for (int i = 0; i < slots.Length; i++)
-        {
-            if (row[slots[i]].IsNull)
-            {
-                return false;
-            }
-
-            codecs[i].WriteExact(row[slots[i]], writer.Output);
-        }
-
-        return true;
-    }
 }

@@ -7,6 +7,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql.Execution;
 
 /// <summary>A compiled check.</summary>
+/// <param name="Leaf">The leaf of a routed table whose rows it is for; null for all rows.</param>
 internal sealed record CheckShape(string Name, CheckKind Kind, Evaluator Condition, Partition? Leaf = null);
 
 /// <summary>A compiled assignment.</summary>
@@ -37,12 +38,13 @@ internal sealed class WriteTarget
     /// <summary>Errors tell no values: policies or a view may hide them from the user.</summary>
     private readonly bool hidesValues;
 
-    public WriteTarget(TableDef table, CheckShape[] checks, PartitionRoute? route = null)
+    /// <param name="triggers">Null for the table's own.</param>
+    public WriteTarget(TableDef table, CheckShape[] checks, LeafBound? bound = null, TableTriggers? triggers = null)
     {
         Table = table;
-        Route = route;
-        keys = KeyWatch.Of(table, route);
-        Triggers = TableTriggers.Of(table, route);
+        Bound = bound;
+        keys = KeyWatch.Of(table);
+        Triggers = triggers ?? TableTriggers.Of(table);
         Exclusions = ExclusionGuard.Of(table);
         this.checks = [.. checks.Where(check => check.Kind == CheckKind.Constraint)];
         views = [.. checks.Where(check => check.Kind == CheckKind.View)];
@@ -55,7 +57,7 @@ internal sealed class WriteTarget
         codecs = [.. table.Columns.Select(TableCodecs.Of)];
         keyOrdinals = [.. primary.Parts.Select(part => part.Ordinal)];
         keyCodecs = TableCodecs.OfKey(table, primary);
-        narrow = [.. table.Columns.Select(column => NarrowIntegers.IsNarrow(column.Type) ? column.Type : null)];
+        narrow = [.. table.Columns.Select(column => WidenedColumns.NarrowTypeOf(table, column.Ordinal))];
         notNull = [.. table.Columns.Select(column => !column.IsNullable)];
         foreach (int ordinal in keyOrdinals)
         {
@@ -72,17 +74,21 @@ internal sealed class WriteTarget
     public ExclusionGuard? Exclusions { get; }
 
     /// <summary>Null for a table that is in no tree of partitions.</summary>
-    public PartitionRoute? Route { get; }
+    public LeafBound? Bound { get; }
+
+    /// <summary>Of the whole row.</summary>
+    public RowDecoder Decoder => field ??= RowDecoder.InPlace(Table, Enumerable.Range(0, Width));
+
+    /// <summary>The table that the statement names. Its privileges decide what errors may show.</summary>
+    private TableDef Named => Bound?.Columns?.Named ?? Table;
 
     public uint SpaceId => Table.SpaceId;
 
     public int Width => codecs.Length;
 
-    public IReadOnlyList<int> KeyOrdinals => keyOrdinals;
+    public bool HasGuards => guards.Length > 0;
 
-    public ColumnCodec[] KeyCodecs => keyCodecs;
-
-    public bool HasChecks => checks.Length + guards.Length + views.Length + generated.Length > 0 || Route is not null;
+    public bool HasChecks => checks.Length + guards.Length + views.Length + generated.Length > 0 || Bound is { IsRouted: false };
 
     /// <summary>The whole row as a tuple.</summary>
     public void WriteTuple(Datum[] row, TupleWriter writer, Transaction transaction)
@@ -103,6 +109,19 @@ internal sealed class WriteTarget
     public void NoteInserted(Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
     {
         CheckViews(row, context);
+        NoteNew(row, tuple, context);
+        Triggers?.After(Parsing.TriggerKind.Insert, null, row, [], context.Triggers);
+    }
+
+    /// <summary>Notes a row that an UPDATE is about to move here from another leaf.</summary>
+    public void NoteMoved(WriteTarget from, ReadOnlySpan<byte> old, Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        keys?.MovedFrom(from.keys!, old, tuple, context);
+        NoteNew(row, tuple, context);
+    }
+
+    private void NoteNew(Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
         for (int i = 0; i < narrow.Length; i++)
         {
             NoteWidth(i, row[i], context);
@@ -110,7 +129,6 @@ internal sealed class WriteTarget
 
         Watch(tuple, context);
         keys?.Inserted(row, context);
-        Triggers?.After(Parsing.TriggerKind.Insert, null, row, [], context.Triggers);
     }
 
     /// <summary>Notes a row that is about to be deleted, for the foreign keys that refer to it.</summary>
@@ -229,7 +247,7 @@ internal sealed class WriteTarget
                 }
 
                 string name = guard.Name.Length == 0 ? "" : $" \"{guard.Name}\"", what = kind == CheckKind.TakenRow ? " (USING expression)" : "";
-                throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Table.Name}\"") { SchemaName = Table.Schema, TableName = Table.Name };
+                throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Named.Name}\"") { SchemaName = Named.Schema, TableName = Named.Name };
             }
         }
     }
@@ -244,7 +262,6 @@ internal sealed class WriteTarget
     /// <summary>Policies, NOT NULL and CHECK over a whole row that is going to be inserted.</summary>
     public void CheckNew(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
     {
-        Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(kind, row, context);
         for (int i = 0; i < notNull.Length; i++)
         {
@@ -254,14 +271,13 @@ internal sealed class WriteTarget
             }
         }
 
-        CheckConstraints(row, leaf, context);
+        CheckConstraints(row, context);
     }
 
     /// <summary>As <see cref="Check"/>, for a row that has only its assigned columns and those that the checks read.</summary>
     public void CheckChanged(Datum[] row, ReadOnlySpan<byte> old, AssignmentShape[] assignments, ExecutionContext context)
     {
         var unread = new UnreadColumns(old, assignments);
-        Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(CheckKind.NewRow, row, context);
         foreach (AssignmentShape assignment in assignments)
         {
@@ -271,7 +287,7 @@ internal sealed class WriteTarget
             }
         }
 
-        CheckConstraints(row, leaf, context, unread);
+        CheckConstraints(row, context, unread);
         CheckViews(row, context);
     }
 
@@ -286,67 +302,43 @@ internal sealed class WriteTarget
         }
     }
 
-    private void CheckLeaf(Datum[] row, Partition? leaf, ExecutionContext context, UnreadColumns unread)
+    private void CheckConstraints(Datum[] row, ExecutionContext context, UnreadColumns unread = default)
     {
-        if (leaf is null)
+        if (Bound is { IsRouted: false } && !Bound.Holds(row, context))
         {
-            unread.Complete(Table, row);
-            throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates partition constraint", FailingRow(row, context))
-            {
-                SchemaName = Table.Schema, TableName = Table.Name,
-            };
-        }
-
-        foreach (int ordinal in leaf.NotNull)
-        {
-            if (row[ordinal].IsNull)
-            {
-                throw NotNullViolation(ordinal, unread.Complete(Table, row), context);
-            }
-        }
-    }
-
-    private void CheckConstraints(Datum[] row, Partition? leaf, ExecutionContext context, UnreadColumns unread = default)
-    {
-        if (Route is not null)
-        {
-            CheckLeaf(row, leaf, context, unread);
+            throw PartitionRoute.Outside(Table, FailingRow(unread.Complete(Table, row), context));
         }
 
         foreach (CheckShape check in checks)
         {
-            if ((check.Leaf is null || check.Leaf == leaf) && check.Condition.Test(row, context) == Truth.False)
+            if (check.Condition.Test(row, context) == Truth.False)
             {
-                TableDef named = leaf?.Table ?? Table;
                 unread.Complete(Table, row);
-                throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{named.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
+                throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
                 {
-                    SchemaName = named.Schema, TableName = named.Name, ConstraintName = check.Name,
+                    SchemaName = Table.Schema, TableName = Table.Name, ConstraintName = check.Name,
                 };
             }
         }
     }
 
     /// <summary>23502.</summary>
-    private DbException NotNullViolation(int ordinal, Datum[] row, ExecutionContext context)
+    private DbException NotNullViolation(int ordinal, Datum[] row, ExecutionContext context) => new(
+        SqlStates.NotNullViolation, $"null value in column \"{Table.Columns[ordinal].Name}\" of relation \"{Table.Name}\" violates not-null constraint",
+        FailingRow(row, context))
     {
-        TableDef named = Route?.Find(row, context).Table ?? Table;
-        return new DbException(
-            SqlStates.NotNullViolation, $"null value in column \"{Table.Columns[ordinal].Name}\" of relation \"{named.Name}\" violates not-null constraint",
-            FailingRow(row, context))
-        {
-            SchemaName = named.Schema, TableName = named.Name, ColumnName = Table.Columns[ordinal].Name,
-        };
-    }
+        SchemaName = Table.Schema, TableName = Table.Name, ColumnName = Table.Columns[ordinal].Name,
+    };
 
     /// <summary>23505 for a row that was to be written.</summary>
     public DbException UniqueViolation(IndexDef? storageIndex, Datum[] row, ExecutionContext context)
     {
         TableIndex index = IndexOf(storageIndex);
-        (TableDef named, TableIndex shown) = Route?.IndexOfLeaf(index, row, context) ?? (Table, index);
+        (TableDef named, TableIndex shown) = Bound?.OwnIndex(index) ?? (Table, index);
         string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : PrintedIndexText.For(named, shown, context.Evaluation, isPretty: true).Column(i)));
         string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => ShownValues.Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
-        bool isShown = !hidesValues && ShownValues.AreReadable(Table, index.Keys.TakeLast(shown.Keys.Count).Select(key => key.Text is null ? key.Ordinal : -1), context);
+        IEnumerable<int> ordinals = index.Keys.TakeLast(shown.Keys.Count).Select(key => key.Text is null ? key.Ordinal : -1);
+        bool isShown = !hidesValues && ShownValues.AreReadable(Named, Bound?.Columns is { } map ? ordinals.Select(map.InNamed) : ordinals, context);
         return new DbException(
             SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{shown.Name}\"", !isShown ? null : $"Key ({columns})=({values}) already exists.")
         {
@@ -359,7 +351,7 @@ internal sealed class WriteTarget
         Table.Indexes.FirstOrDefault(index => index.Storage.Id == (storageIndex?.Id ?? 0)) ?? Table.Indexes[0];
 
     /// <summary>Null where policies hide rows: some of it may be of one that the user does not see.</summary>
-    private string? FailingRow(Datum[] row, ExecutionContext context) => hidesValues ? null : ShownValues.FailingRow(Table, row, context);
+    private string? FailingRow(Datum[] row, ExecutionContext context) => hidesValues ? null : ShownValues.FailingRow(Named, Bound?.Columns?.ToNamed(row) ?? row, context);
 
     /// <summary>40001: the row was changed by somebody else since the transaction's view.</summary>
     public static DbException SerializationFailure() =>

@@ -97,7 +97,7 @@ internal static class PhysicalJson
 
         for (int i = 0; i < node.Children.Count; i++)
         {
-            plans.Add(Node(node.Children[i], node is AppendNode ? "Member" : i == 0 ? "Outer" : "Inner", costs, statistics));
+            plans.Add(Node(node.Children[i], node is AppendNode or PartitionScanNode ? "Member" : i == 0 ? "Outer" : "Inner", costs, statistics));
         }
 
         if (plans.Count > 0)

@@ -5,7 +5,8 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>Keeps the newest committed catalog, and loads it again after each change. Thread-safe.</summary>
-internal sealed class CommittedCatalog(Database database, SqlEngineOptions options, NamedTransactions named)
+/// <param name="follow">Is told each catalog that was loaded.</param>
+internal sealed class CommittedCatalog(Database database, SqlEngineOptions options, NamedTransactions named, Action<CatalogState> follow)
 {
     private readonly Lock loading = new();
     private long changes = 1;
@@ -65,6 +66,7 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
                 options.IsOffline ? [] : Core.RunningStatement.Apart(() => Execution.KeyTerms.Of(loaded.Catalog)));
             Volatile.Write(ref state, loaded);
             Volatile.Write(ref stateChanges, seen);
+            follow(loaded);
             return loaded;
         }
     }

@@ -21,7 +21,7 @@ internal sealed class KeyRows(
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
         // An owner cannot run the query for many parents, which has no short list of keys.
-        (bool areMany, bool isSpread) = (all.Count > BriefKeys, spread.IsSpread(link.Parent));
+        (bool areMany, bool isSpread) = (all.Count > BriefKeys, spread.IsAnySpread(link.ParentHolders));
         if (areMany && isSpread && direct is null && !transaction.Storage!.KeepsView)
         {
             all = await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false);
@@ -29,9 +29,9 @@ internal sealed class KeyRows(
 
         WaitingTables.RequireRows(link.Parent);
         List<Datum[]>? few = areMany || !isSpread ? null : areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
-        await KeepPlacesAsync(link.Parent, isParent: true).ConfigureAwait(false);
+        await KeepPlacesAsync(link.ParentHolders, isParent: true).ConfigureAwait(false);
         int? bucket = few is null ? null : BucketOf(link, few);
-        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany, bucket);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.ParentHolders, areMany, bucket);
         List<Datum[]>? missing = null;
         for (int i = 0; i < all.Count; i++)
         {
@@ -49,9 +49,9 @@ internal sealed class KeyRows(
             }
         }
 
-        if (missing is not null)
+        foreach (TableDef holder in missing is null ? [] : link.ParentHolders)
         {
-            direct?.AdmitMissingParents(link.Parent, bucket);
+            direct?.AdmitMissingParents(holder, bucket);
         }
 
         transaction.EndStatement();
@@ -86,8 +86,13 @@ internal sealed class KeyRows(
 
     /// <summary>True when others may have committed rows of the table that the next statement does not see.</summary>
     public bool MayMissRows(TableDef table) =>
-        transaction.Storage is { KeepsView: true } current
-            && (!current.SeesAll(table.SpaceId) || (spread.IsSpread(table) && !spread.IsNew(table.Spread!)));
+        transaction.Storage is { KeepsView: true } current && (HasNewLeaves(table)
+            || table.Holders.Any(holder => !current.SeesAll(holder.SpaceId) || (spread.IsSpread(holder) && !spread.IsNew(holder.Spread!))));
+
+    /// <summary>True when others have changed which spaces hold a partitioned table's rows since the transaction's snapshot.</summary>
+    private bool HasNewLeaves(TableDef table) => table.IsRouted
+        && engine.State.Catalog.PartitionOf(table.Oid)?.Holders
+            .ExceptBy(table.Holders.Select(one => one.SpaceId), one => one.SpaceId).Any() == true;
 
     /// <summary>
     /// Saves a request to another replicaset for each parent: one query finds the parents, and a second one shows which still exist once
@@ -101,11 +106,12 @@ internal sealed class KeyRows(
         {
             var locked = new HashSet<Datum[]>(
                 (await runner.CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows, RowEquality.Instance);
-            ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany: true);
-            foreach (ReadOnlyMemory<byte>[] keys in locked.Select(link.KeyOfParent).Chunk(KeysAtATime))
+            ExecutionContext context = await runner.BeginByKeyAsync(link.ParentHolders, areMany: true);
+            foreach ((uint space, ReadOnlyMemory<byte>[] keys) in locked.Select(link.KeyOfParent).GroupBy(row => row.Space, row => row.Key)
+                .SelectMany(same => same.Chunk(KeysAtATime).Select(some => (same.Key, some))))
             {
                 evaluation.ThrowIfCancelled();
-                while (context.ShareKeys(link.Parent.SpaceId, keys) is { } wait)
+                while (context.ShareKeys(space, keys) is { } wait)
                 {
                     await runner.WaitLockAsync(wait);
                 }
@@ -136,7 +142,7 @@ internal sealed class KeyRows(
 
     private async ValueTask<Datum[]?> FindSeenAsync(KeyLink link, KeyCall query, HashSet<Datum[]> gone)
     {
-        await KeepPlacesAsync(link.Child).ConfigureAwait(false);
+        await KeepPlacesAsync(link.ChildHolders).ConfigureAwait(false);
         ExecutionContext context = runner.SideContext(transaction.Storage!);
         using OpenStatement open = await runner.StartAsync(query.Planned, query.Parameters, context);
         Datum[]? values = await FirstLockedAsync(link, open.Rows!, context, gone).ConfigureAwait(false);
@@ -148,9 +154,10 @@ internal sealed class KeyRows(
     private async ValueTask<Datum[]?> FindCommittedAsync(KeyLink link, KeyCall query, HashSet<Datum[]> gone)
     {
         WaitingTables.RequireRows(link.Child);
-        await KeepPlacesAsync(link.Child).ConfigureAwait(false);
-        ExecutionContext own = await runner.BeginByKeyAsync(link.Child);
-        if (!ReferenceEquals(own.Transaction.Schema.Space(link.Child.SpaceId), engine.Database.Schema.Space(link.Child.SpaceId)))
+        await KeepPlacesAsync(link.ChildHolders).ConfigureAwait(false);
+        ExecutionContext own = await runner.BeginByKeyAsync(link.ChildHolders);
+        if (HasNewLeaves(link.Child) || link.ChildHolders.Any(
+            holder => !ReferenceEquals(own.Transaction.Schema.Space(holder.SpaceId), engine.Database.Schema.Space(holder.SpaceId))))
         {
             // The plan does not fit the table that other transactions have written.
             throw WriteTarget.SerializationFailure();
@@ -210,15 +217,18 @@ internal sealed class KeyRows(
     }
 
     /// <summary>
-    /// Keeps a table's buckets in place with a writer's lock, because the newest version of a row is read where the newest map has it.
+    /// Keeps the buckets of tables in place with a writer's lock, because the newest version of a row is read by the newest map.
     /// </summary>
-    private async ValueTask KeepPlacesAsync(TableDef table, bool isParent = false)
+    private async ValueTask KeepPlacesAsync(IReadOnlyList<TableDef> tables, bool isParent = false)
     {
-        direct?.AdmitKeyLocks(table, isParent);
-        while ((transaction.IsDirect || spread.IsSpread(table))
-            && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
+        for (int i = 0; i < tables.Count; i++)
         {
-            await runner.WaitLockAsync(wait);
+            direct?.AdmitKeyLocks(tables[i], isParent);
+            while ((transaction.IsDirect || spread.IsSpread(tables[i]))
+                && transaction.Storage!.LockTable(tables[i].SpaceId, TableLockMode.Write).Wait is { } wait)
+            {
+                await runner.WaitLockAsync(wait);
+            }
         }
     }
 }

@@ -209,10 +209,10 @@ internal sealed class SessionPlans(
 
     private static uint[] LockedParentsOf(BoundStatement bound, CatalogSnapshot catalog) =>
     [
-        .. bound.Accesses
+        .. bound.AllAccesses
             .Where(access => access.Locks || (access.Writes && !OnlyInserts(access)))
             .Select(access => access.Relation).Where(KeyedPlan.IsCopied).Select(table => ((TableDef)table).SpaceId).Distinct()
-            .Where(space => catalog.FindTableBySpace(space)?.ReferringKeys.Count > 0),
+            .Where(space => catalog.FindTableBySpace(space) is { } table && catalog.Reached(table).ReferringKeys.Count > 0),
     ];
 
     private CachedPlan MakePlan(
@@ -273,7 +273,7 @@ internal sealed class SessionPlans(
                 .FirstOrDefault(table => table.IsSystem && StatementRights.IsOpenToAdministrators(table)),
             IsBrief = !callsRoutines && BriefPlans.IsBrief(root),
             CallsRoutines = callsRoutines,
-            WritesGlobalTable = bound.Accesses.Any(
+            WritesGlobalTable = bound.AllAccesses.Any(
                 access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             CallsWriters = binder.Uses.Called.Exists(function => function.Volatility == Volatility.Volatile),
@@ -282,7 +282,7 @@ internal sealed class SessionPlans(
             Obstacle = obstacle,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
-            Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
+            Sizes = [.. bound.AllAccesses.Select(access => access.Relation).OfType<TableDef>()
                 .Select(table => (table.SpaceId, spread.RowsOf(table.SpaceId)))],
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };

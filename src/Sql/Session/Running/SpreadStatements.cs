@@ -74,10 +74,11 @@ internal sealed class SpreadStatements(
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));
     }
 
-    /// <summary>The same for a statement without a plan, on one table.</summary>
+    /// <summary>The same for a statement without a plan, on those of some tables that are spread.</summary>
     /// <param name="needsView">False when it asks for the newest versions of single rows.</param>
-    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable table, bool needsView) =>
-        BeginSpreadAsync(context, [table], _ => ([new ShardAccess(table, SpreadTable.AllBuckets, needsView)], ReadsOthers: false));
+    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, IReadOnlyList<TableDef> tables, bool needsView) => BeginSpreadAsync(
+        context, [.. tables.Where(table => tables.Count == 1 || IsSpread(table)).Select(table => table.Spread!)],
+        spread => ([.. spread.Select(table => new ShardAccess(table, SpreadTable.AllBuckets, needsView))], ReadsOthers: false));
 
     private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable[] spread, Accesses accessesOf)
     {
@@ -180,6 +181,8 @@ internal sealed class SpreadStatements(
         table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.Spread);
 
     public bool IsSpread(TableDef table) => table.Spread is not null && Access is not null && IsSpread(table.SpaceId);
+
+    public bool IsAnySpread(IReadOnlyList<TableDef> tables) => tables is [var only] ? IsSpread(only) : tables.Any(IsSpread);
 
     /// <summary>The same question for the planner, which may run outside of a transaction.</summary>
     public bool IsSpread(uint spaceId) => Access!.IsSpread(spaceId)

@@ -47,15 +47,14 @@ internal sealed class StatementRights(
                 SqlStates.InsufficientPrivilege, $"query would be affected by row-level security policy for table \"{guarded.Name}\"");
         }
 
+        if (engine.IsStandby && !transaction.IsDirect)
+        {
+            RequireHere(plan);
+        }
+
         for (int i = 0; i < accesses.Count; i++)
         {
             RelationAccess access = accesses[i];
-            if (engine.IsStandby && !transaction.IsDirect)
-            {
-                StandbySession.RequireHere(engine, access.Relation, !engine.Options.HoldsGlobalRowsOnly,
-                    id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
-            }
-
             if (access.Locks && transaction.IsReadOnly)
             {
                 throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot execute SELECT FOR UPDATE in a read-only transaction");
@@ -132,6 +131,15 @@ internal sealed class StatementRights(
         UserCatalog users = transaction.Users;
         return new AccessGate(users, access.ViewOwner is not { } owner ? Actor : users.Find(owner) ?? throw new DbException(
             SqlStates.InsufficientPrivilege, $"the owner of the view that reads \"{access.Relation.Name}\" was dropped"));
+    }
+
+    private void RequireHere(CachedPlan plan)
+    {
+        foreach (RelationAccess access in plan.Bound.AllAccesses)
+        {
+            StandbySession.RequireHere(engine, access.Relation, !engine.Options.HoldsGlobalRowsOnly,
+                id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
+        }
     }
 
     private void RequirePrivileges(UserEntry actor, RelationAccess access, BoundStatement statement)

@@ -229,8 +229,8 @@ internal sealed class StatementRunner(
 
     /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
     /// <param name="bucket">That of all these rows of a spread table, if it is known and the caller holds the table's Write lock.</param>
-    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table, bool areMany = false, int? bucket = null) =>
-        new(OpenByKeyAsync(table, areMany, bucket), threads);
+    public Resumed<ExecutionContext> BeginByKeyAsync(IReadOnlyList<TableDef> holders, bool areMany = false, int? bucket = null) =>
+        new(OpenByKeyAsync(holders, areMany, bucket), threads);
 
     public Resumed<bool> WaitAsync(ValueTask wait) => new(AsLongAsync(wait), threads);
 
@@ -394,9 +394,9 @@ internal sealed class StatementRunner(
         return ReferenceEquals(plan.Catalog, transaction.Catalog) ? null : Task.CompletedTask;
     }
 
-    private static Task? LockRelations(Transaction current, CachedPlan plan)
+    private Task? LockRelations(Transaction current, CachedPlan plan)
     {
-        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.LockedAccesses;
         for (int i = 0; i < accesses.Count; i++)
         {
             if (accesses[i].Relation is not TableDef table)
@@ -407,6 +407,12 @@ internal sealed class StatementRunner(
             if (current.Schema.Space(table.SpaceId) is null)
             {
                 return Task.CompletedTask;
+            }
+
+            // The root is locked by now. A fixed snapshot may still show a partition that was dropped from it.
+            if (table.PartitionLink is not null && current.KeepsView && engine.Database.Schema.Space(table.SpaceId) is null)
+            {
+                RequireKnownKeys(current, plan);
             }
 
             WriteResult result = current.LockTable(table.SpaceId, accesses[i].Writes ? TableLockMode.Write : TableLockMode.Shared);
@@ -431,7 +437,7 @@ internal sealed class StatementRunner(
     /// <summary>40001 when a transaction with a fixed snapshot writes a table that has gained or lost a child table since then.</summary>
     private static void RequireKnownKeys(Transaction current, CachedPlan plan)
     {
-        foreach (RelationAccess access in plan.Bound.Accesses)
+        foreach (RelationAccess access in plan.Bound.AllAccesses)
         {
             if (access is { Writes: true, Relation: TableDef { IsSystem: false } table })
             {
@@ -501,7 +507,7 @@ internal sealed class StatementRunner(
             }
             else if (spread.IsSpread(table))
             {
-                wait = await spread.BeginSpreadAsync(context, table.Spread!, needsView: mode != TableLockMode.Write).ConfigureAwait(false);
+                wait = await spread.BeginSpreadAsync(context, [table], needsView: mode != TableLockMode.Write).ConfigureAwait(false);
             }
 
             if (wait is null)
@@ -513,7 +519,7 @@ internal sealed class StatementRunner(
         }
     }
 
-    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table, bool areMany, int? bucket)
+    private async ValueTask<ExecutionContext> OpenByKeyAsync(IReadOnlyList<TableDef> holders, bool areMany, int? bucket)
     {
         if (areMany)
         {
@@ -523,8 +529,8 @@ internal sealed class StatementRunner(
         while (true)
         {
             ExecutionContext context = SideContext(BeginStatement());
-            bool isHere = bucket is { } only ? spread.CanLockHere(table.Spread!, only) : !spread.IsSpread(table);
-            if (isHere || await spread.BeginSpreadAsync(context, table.Spread!, needsView: false).ConfigureAwait(false) is not { } wait)
+            bool isHere = bucket is { } only ? spread.CanLockHere(holders[0].Spread!, only) : !spread.IsAnySpread(holders);
+            if (isHere || await spread.BeginSpreadAsync(context, holders, needsView: false).ConfigureAwait(false) is not { } wait)
             {
                 return context;
             }

@@ -45,7 +45,8 @@ internal sealed class LockCommand(
             }
 
             if (access.Relation is TableDef table
-                && transaction.Ensure().LockTable(table.SpaceId, NamedLocks.LockModeOf(mode)).Wait is { } wait)
+                && transaction.Ensure().LockTable((table.Partition?.Root.Table ?? table).SpaceId, NamedLocks.LockModeOf(mode)).Wait
+                    is { } wait)
             {
                 return wait;
             }

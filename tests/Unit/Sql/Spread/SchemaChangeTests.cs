@@ -140,6 +140,36 @@ public sealed class SchemaChangeTests
         Assert.Equal(before, twins.Places.RowsElsewhere);
     }
 
+    [Theory]
+    [InlineData("alter table pt attach partition loose for values from (2000) to (4000)", "", 2)]
+    [InlineData("alter table pt attach partition loose for values from (2000) to (2100)", "23514", 2)]
+    [InlineData("alter table pt detach partition pt1", "", 2)]
+    [InlineData("create table pt3 partition of pt for values from (5000) to (6000)", "", 2)]
+    [InlineData("create table pt3 partition of pt for values from (600) to (700)", "23514", 2)]
+    [InlineData("alter table pt1 add check (a >= 0), add unique (k, id, a)", "", 2)]
+    [InlineData("truncate pt1", "", 1)]
+    [InlineData("drop table pt1", "", 1)]
+    public async Task A_change_of_partitions_brings_no_rows_to_the_home(string change, string state, int fullPartitions)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        await twins.RunAsync("""
+            create table pt (k int, id int, a int, primary key (k, id)) partition by range (id);
+            create table pt1 partition of pt for values from (0) to (600);
+            create table pt2 partition of pt default;
+            create table loose (like pt including all);
+            insert into pt select g % 100, g, g from generate_series(0, 1199) g;
+            insert into loose select k, id + 2000, a from pt
+            """);
+        await twins.SpreadAsync();
+        long before = twins.RowsAtHomeOf("pt1", "pt2", "loose"), first = twins.RowsAtHomeOf("pt1");
+
+        Assert.Equal(state, (await twins.RunAsync(change)).Split(' ')[0]);
+
+        await twins.RunAsync("select tableoid::regclass::text, * from pt order by k, id");
+        Assert.InRange(before, 1, 1400);
+        Assert.Equal(fullPartitions == 2 ? before : before - first, twins.RowsAtHomeOf("pt", "pt1", "pt2", "pt3", "loose"));
+    }
+
     [Fact]
     public async Task A_field_that_a_dropped_index_still_orders_at_the_owners_is_not_refilled_there()
     {
@@ -245,8 +275,7 @@ public sealed class SchemaChangeTests
 
         public SqlClient Spread { get; } = new(places.Bench.Session());
 
-        public long RowsAtHome =>
-            places.Bench.Engine.Database.Statistics(places.Bench.Engine.Database.Schema.Spaces.Single(space => space.Name == "t").Id).Rows;
+        public long RowsAtHome => RowsAtHomeOf("t");
 
         public static async Task<Twins> OpenAsync(string? version = null)
         {
@@ -256,6 +285,9 @@ public sealed class SchemaChangeTests
             Assert.InRange(twins.RowsAtHome, 1, 700);
             return twins;
         }
+
+        public long RowsAtHomeOf(params string[] tables) => places.Bench.Database.Schema.Spaces
+            .Where(space => tables.Contains(space.Name)).Sum(space => places.Bench.Database.Statistics(space.Id).Rows);
 
         public async Task SpreadAsync()
         {

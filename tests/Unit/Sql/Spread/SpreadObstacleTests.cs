@@ -50,8 +50,9 @@ public sealed class SpreadObstacleTests
         await client.RunAsync(remedy);
         await places.SpreadAsync();
         Assert.Empty(places.Bench.Engine.SpreadObstacles);
+        string holder = await client.LinesAsync("select min(relname) from pg_class where relname in ('p', 't', 'u')");
         Assert.Contains(
-            places.Coordinator.RangesOf(places.Bench.Engine.SpreadTables.Single(table => table.Name is "t" or "u")),
+            places.Coordinator.RangesOf(places.Bench.Engine.SpreadTables.Single(table => table.Name == holder)),
             range => range.Owner == "owner1");
     }
 }

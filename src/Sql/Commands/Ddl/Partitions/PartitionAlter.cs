@@ -23,7 +23,8 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
         }
 
         PartitionDdl.Lock(context, table);
-        foreach (AlterAction action in statement.Actions.OrderBy(action => action is AddConstraintAction { Constraint: TableForeignKey }))
+        foreach (AlterAction action in statement.Actions.SelectMany(action => WithKeysApart(table, action)).ToArray()
+            .OrderBy(action => action is AddConstraintAction { Constraint: TableForeignKey }))
         {
             table = context.Catalog.FindTableBySpace(table.SpaceId)!;
             switch (action)
@@ -33,6 +34,9 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
                     break;
                 case DetachAction detach:
                     PartitionDdl.Detach(context, table, detach);
+                    break;
+                case var other when RowsInRoot.IsAskedFor(other):
+                    RowsInRoot.Separate(context, table);
                     break;
                 default:
                     Partition named = context.Catalog.PartitionOf(table) ?? throw new DbException(SqlStates.InvalidObjectDefinition, $"table \"{table.Name}\" is not partitioned");
@@ -48,6 +52,15 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
     /// <summary>True when the table's partition key reads the column.</summary>
     public static bool IsInKey(TableDef table, string column) =>
         table.PartitionKey is { } key && (key.Keys.Any(part => part.Text is null && table.Columns[part.Ordinal].Name == column) || key.Reads(column));
+
+    /// <summary>The foreign key of a new column is added on its own, when all partitions have the column.</summary>
+    private static IEnumerable<AlterAction> WithKeysApart(TableDef table, AlterAction action) =>
+        action is not AddColumnAction { Column: var column } add || table.FindColumn(column.Name) >= 0 ? [action] :
+        [
+            add with { Column = column with { Constraints = [.. column.Constraints.Where(one => one is not ReferencesConstraint)] } },
+            .. column.Constraints.OfType<ReferencesConstraint>().Select(
+                references => new AddConstraintAction(ForeignKeyDdl.OfColumn(column.Name, references))),
+        ];
 
     private void Run(AlterAction action)
     {
@@ -146,16 +159,19 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
         }
     }
 
-    /// <summary>An action on a partition has looked at its empty space: what partitions demand beyond the root is proved here. 23502, 23503, 23514.</summary>
+    /// <summary>
+    /// A leaf whose rows are in the root has checked only its empty space. This checks its own constraints; 23502, 23503, 23514.
+    /// </summary>
     /// <param name="conversion">Null unless the action has changed values.</param>
     private void CheckRows(AlterTypeAction? conversion)
     {
-        foreach ((Partition old, Partition now) in named.Tree.Zip(PartitionDdl.Now(context, Table).Tree).Where(pair => pair.Second is { IsLeaf: true }))
+        foreach ((Partition old, Partition now) in named.Tree.Zip(PartitionDdl.Now(context, Table).Tree).Where(pair => pair.Second.IsInRoot))
         {
             (TableDef table, TableDef root) = (now.Table, now.Root.Table);
+            PartitionContent.Restriction within = PartitionContent.Within(now, now.Root);
             foreach (ColumnDef column in SystemScan.ColumnsOf(table).Where(column => !column.IsNullable && root.Columns[now.RootOrdinal(column.Ordinal)].IsNullable))
             {
-                if ((old.Table.Columns[column.Ordinal].IsNullable || column.Name == conversion?.Column) && PartitionContent.HasRow(context, now.Reached, Parse($"{Identifiers.Quote(column.Name)} IS NULL")))
+                if ((old.Table.Columns[column.Ordinal].IsNullable || column.Name == conversion?.Column) && PartitionContent.HasRow(context, root, within, Parse($"{Identifiers.Quote(column.Name)} IS NULL")))
                 {
                     throw AlterTable.HasNulls(table, column.Name);
                 }
@@ -163,7 +179,7 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
 
             foreach (CheckDef check in table.Checks.Where(check => !check.IsNotValid && !root.Checks.Any(other => other.Name == check.Name && !other.IsNotValid)))
             {
-                if ((conversion is not null || !old.Table.Checks.Any(other => other.Text == check.Text && !other.IsNotValid)) && PartitionContent.HasRow(context, now.Reached, new NotExpr(Parse(check.Text))))
+                if ((conversion is not null || !old.Table.Checks.Any(other => other.Text == check.Text && !other.IsNotValid)) && PartitionContent.HasRow(context, root, within, new NotExpr(Parse(check.Text))))
                 {
                     throw TableRewrite.Violated(table, check.Name);
                 }

@@ -1,106 +1,173 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Plans;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
 
 /// <summary>
-/// Reads, moves and deletes the rows of partitions for a statement that changes definitions. No trigger fires, and no policy or foreign key is asked.
-/// A table is one of the catalog, for the rows in its own space, or <see cref="Partition.Reached"/>.
+/// Reads, copies and deletes the rows of partitions for a statement that changes definitions. No trigger fires, and no policy or foreign
+/// key is asked. The rows of a spread table stay at their replicasets where that is possible.
 /// </summary>
 internal static class PartitionContent
 {
     private static readonly LiteralExpr One = new(Datum.Int(1), SqlType.Int8);
 
-    /// <summary>True when the table has a row, or one for which a kept condition is true.</summary>
-    public static bool HasRow(DdlContext context, TableDef table, Expr? condition = null)
+    /// <summary>Makes a condition over the range of a table; null for all rows.</summary>
+    public delegate BoundExpression? Restriction(BoundRange range);
+
+    /// <summary>Selects the rows within a partition's bounds, among those of any table of its tree.</summary>
+    public static Restriction Within(Partition partition, Partition holder) =>
+        range => partition.Router.Condition(partition, holder.AsRoot(range));
+
+    /// <summary>True when a table's own space has a row that passes a restriction and a kept condition.</summary>
+    public static bool HasRow(DdlContext context, TableDef table, Restriction? restriction, Expr? condition = null)
     {
-        ObjectName name = NameOf(table);
-        return Query(context, Select([new SelectItem(One, null)], [new NamedSource(name)], condition) with { Limit = One }, (name, table)).Any();
+        // A count runs in batches. Its usual answer is zero, for which all rows are read anyway.
+        var source = new Source(table, restriction);
+        Query query = Select([new SelectItem(SqlParser.ParseExpression("pg_catalog.count(*)"), null)], [source.From], condition);
+        var work = new Work(context, new QueryStatement(query), CodeOwner.Of(table), source);
+        return work.Read(work.OpenRows()).First()[0].AsInt > 0;
     }
 
-    /// <summary>The values of some columns in all rows.</summary>
-    public static IEnumerable<Datum[]> Values(DdlContext context, TableDef table, IEnumerable<int> ordinals)
+    /// <summary>The values of some columns in those rows of a partition that are still in the root's space.</summary>
+    /// <param name="spread">The open views of the root.</param>
+    public static IEnumerable<Datum[]> ValuesInRoot(
+        DdlContext context, Partition partition, IEnumerable<string> columns, SpreadRows? spread)
     {
-        ObjectName name = NameOf(table);
-        return Query(context, Select([.. ordinals.Select(ordinal => new SelectItem(new ColumnExpr([table.Columns[ordinal].Name]), null))], [new NamedSource(name)], null), (name, table));
+        var source = new Source(partition.Root.Table, Within(partition, partition.Root));
+        var query = new QueryStatement(Select(Items(columns), [source.From], null));
+        return new Work(context, query, CodeOwner.Of(partition.Table), source).Read(spread);
     }
 
     /// <summary>The values of a key by which a row refers to one of the partition; null when none does.</summary>
     public static Datum[]? FindReference(DdlContext context, Partition partition, ForeignKey key)
     {
         var link = new KeyLink(context.Catalog, key);
-        (ObjectName child, ObjectName parent) = (NameOf(link.Child), NameOf(partition.Table));
-        Expr[] own = [.. link.Key.Columns.Select(ordinal => new ColumnExpr(["c", link.Child.Columns[ordinal].Name]))];
+        (var child, var parent) = (new Source(link.Child, null), new Source(partition.Reached, null));
+        Expr[] own = [.. key.Columns.Select(ordinal => new ColumnExpr(["c", link.Child.Columns[ordinal].Name]))];
         Expr[] referred = [.. key.ParentColumns.Select(ordinal => new ColumnExpr(["p", link.Parent.Columns[ordinal].Name]))];
         Query query = Select(
             [.. own.Select(column => new SelectItem(column, null))],
-            [new NamedSource(child) { Alias = "c" }, new NamedSource(parent) { Alias = "p" }],
+            [child.From with { Alias = "c" }, parent.From with { Alias = "p" }],
             new AndExpr([.. own.Zip(referred, (left, right) => new BinaryExpr("=", left, right))]));
-        return Query(context, query with { Limit = One }, (child, link.Child), (parent, partition.Reached)).FirstOrDefault();
+        var work = new Work(context, new QueryStatement(query with { Limit = One }), CodeOwner.Of(link.Child), child, parent);
+        return work.Read(work.OpenRows()).FirstOrDefault();
     }
 
-    /// <summary>Inserts all rows of one table into another that has the same visible columns, and loads the catalog anew.</summary>
-    public static void Copy(DdlContext context, TableDef from, TableDef to)
+    /// <summary>Inserts rows of one table's space into that of another with the same visible columns, and reloads the catalog.</summary>
+    public static void Copy(DdlContext context, TableDef from, Restriction? restriction, TableDef to)
     {
-        (ObjectName source, ObjectName target) = (NameOf(from), NameOf(to));
-        string[] columns = [.. to.Columns.Where(column => column is { IsHidden: false, GeneratedText: null }).Select(column => column.Name)];
-        Query rows = Select([.. columns.Select(column => new SelectItem(new ColumnExpr([column]), null))], [new NamedSource(source)], null);
-        Write(context, new InsertStatement(target, null, [.. columns.Select(column => new Identifier(column, 0))], rows) { OverridingSystem = true }, (source, from), (target, to));
-    }
-
-    /// <summary>Deletes the rows of a partition, and loads the catalog anew.</summary>
-    public static void Delete(DdlContext context, Partition partition)
-    {
-        ObjectName name = NameOf(partition.Table);
-        Write(context, new DeleteStatement(name, null, [], null), (name, partition.Reached));
-    }
-
-    private static ObjectName NameOf(TableDef table) => new([table.Schema, table.Name]);
-
-    private static Query Select(SelectItem[] items, TableSource[] sources, Expr? where) => new(null, new SelectBody(items, sources, where), [], null, null, []);
-
-    private static IEnumerable<Datum[]> Query(DdlContext context, Query query, params (ObjectName Name, TableDef Table)[] tables)
-    {
-        ExecutablePlan plan = Plan(context, new QueryStatement(query), tables);
-        using var execution = new DdlExecution(context, OwnerOf(tables));
-        using RowSource rows = plan.Execute(execution.Context).Rows!;
-        while (rows.MoveNext())
+        (var source, var target) = (new Source(from, restriction), new Source(to, null));
+        string[] columns = [.. to.Columns.Where(column => column is { IsHidden: false, GeneratedText: null }).Select(one => one.Name)];
+        var insert = new InsertStatement(
+            target.Name, null, [.. columns.Select(column => new Identifier(column, 0))], Select(Items(columns), [source.From], null))
         {
-            yield return rows.Current.ToArray();
-        }
+            OverridingSystem = true,
+        };
+        new Work(context, insert, CodeOwner.Of(to), source, target).Write();
     }
 
-    private static void Write(DdlContext context, Statement statement, params (ObjectName Name, TableDef Table)[] tables)
+    /// <summary>Deletes those rows of a partition that are still in the root's space, and reloads the catalog.</summary>
+    public static void DeleteInRoot(DdlContext context, Partition partition)
     {
-        ExecutablePlan plan = Plan(context, statement, tables);
-        using (var execution = new DdlExecution(context, OwnerOf(tables)))
+        var source = new Source(partition.Root.Table, Within(partition, partition.Root));
+        new Work(context, new DeleteStatement(source.Name, null, [], null), CodeOwner.Of(source.Table), source).Write();
+    }
+
+    private static SelectItem[] Items(IEnumerable<string> columns) =>
+        [.. columns.Select(column => new SelectItem(new ColumnExpr([column]), null))];
+
+    private static Query Select(SelectItem[] items, TableSource[] sources, Expr? where) =>
+        new(null, new SelectBody(items, sources, where), [], null, null, []);
+
+    /// <param name="Table">One of the catalog for the rows in its own space, or a routed one.</param>
+    private sealed record Source(TableDef Table, Restriction? Restriction)
+    {
+        public ObjectName Name { get; } = new([Table.Schema, Table.Name]);
+
+        public NamedSource From => new(Name);
+    }
+
+    /// <summary>One statement over some locked tables.</summary>
+    private sealed class Work
+    {
+        private readonly DdlContext context;
+        private readonly CodeOwner owner;
+        private readonly TableDef[] holders;
+        private readonly BoundStatement bound;
+        private readonly bool callsRoutines;
+
+        public Work(DdlContext context, Statement statement, CodeOwner owner, params Source[] sources)
         {
-            if (plan.Execute(execution.Context).Wait is { } wait)
+            (this.context, this.owner, holders) = (context, owner, [.. sources.SelectMany(source => source.Table.Holders)]);
+            Array.ForEach(holders, holder => context.Writer.LockTable(holder.SpaceId, TableLockMode.Exclusive));
+            (ObjectName, TableDef)[] given = [.. sources.Select(source => (source.Name, Given(source, statement)))];
+            Binder binder = context.BinderOfTexts(new BindOptions { GivenTables = given });
+            bound = binder.Bind(statement);
+            callsRoutines = binder.Uses.Called.Count > 0;
+            foreach ((Source source, (_, TableDef table)) in sources.Zip(given).Where(pair => pair.First.Restriction is not null))
             {
-                throw new LockWaitException(wait);
+                var read = (BoundTableSource)bound.Accesses.First(access => access.Relation == table).Source!;
+                read.Policy = source.Restriction!(read.Range);
             }
         }
 
-        context.Reload();
-    }
-
-    /// <summary>The owner of one of the tables or of a table above them; admin only if he owns them all.</summary>
-    private static CodeOwner OwnerOf((ObjectName Name, TableDef Table)[] tables) => CodeOwner.Of(tables
-        .SelectMany(given => given.Table.Partition?.Upwards.Select(partition => partition.Table) ?? [given.Table])
-        .OrderBy(table => table.Owner == UserCatalog.Admin).First());
-
-    private static ExecutablePlan Plan(DdlContext context, Statement statement, (ObjectName Name, TableDef Table)[] tables)
-    {
-        foreach ((_, TableDef table) in tables)
+        /// <summary>Brings the rows to the home where the other replicasets could not run the plan.</summary>
+        public SpreadRows? OpenRows()
         {
-            context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-            context.ReadRows(table);
+            bool usesIndexes = bound.Accesses.Any(access => access.Relation is TableDef { Partition: not null });
+            foreach (TableDef holder in holders.Where(holder => callsRoutines || (usesIndexes && RowsInPlace.IsAltered(context, holder))))
+            {
+                context.ReadRows(holder);
+            }
+
+            return RowsInPlace.Open(context, holders);
         }
 
-        Binder binder = context.BinderOfTexts(
-            new BindOptions { GivenTables = [.. tables.Select(given => (given.Name, ReachedTables.Bare(given.Table)))] });
-        return ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(binder.Bind(statement)));
+        public IEnumerable<Datum[]> Read(SpreadRows? spread)
+        {
+            ExecutablePlan plan = Plan(spread);
+            using var execution = new DdlExecution(context, owner, spread);
+            using RowSource rows = plan.Execute(execution.Context).Rows!;
+            while (rows.MoveNext())
+            {
+                yield return rows.Current.ToArray();
+            }
+        }
+
+        public void Write()
+        {
+            // Other replicasets would check new rows by the committed definition.
+            if (bound is BoundInsert && RowsInPlace.IsAltered(context, holders[^1]))
+            {
+                context.NeedRows(holders[^1]);
+            }
+
+            SpreadRows? spread = OpenRows();
+            using (var execution = new DdlExecution(context, owner, spread))
+            {
+                if (Plan(spread).Execute(execution.Context).Wait is { } wait)
+                {
+                    throw new LockWaitException(wait);
+                }
+            }
+
+            context.Reload();
+        }
+
+        private TableDef Given(Source source, Statement statement) => source.Table.Partition is not null ? source.Table
+            : RowsInPlace.IsAltered(context, source.Table) && !ReferenceEquals((statement as InsertStatement)?.Table, source.Name)
+                ? ReachedTables.ByPrimaryKey(source.Table)
+                : ReachedTables.Unchecked(source.Table);
+
+        private ExecutablePlan Plan(SpreadRows? spread)
+        {
+            PlanNode plan = new Planner(context.Transaction.EstimateRows).Plan(bound);
+            return ExecutablePlan.Compile(spread is null || Array.Exists(holders, holder => RowsInPlace.IsAltered(context, holder))
+                ? plan
+                : context.Spread!.Distribute(plan, bound, context.Catalog, Array.Find(holders, context.IsSpread)!));
+        }
     }
 }

@@ -4,13 +4,15 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
 
-/// <summary>Makes, attaches, detaches and drops partitions. The rows move between a table's own space and its root's in the same transaction.</summary>
+/// <summary>Makes, attaches, detaches and drops partitions. Their rows stay where they are, except for <see cref="RowsInRoot"/>.</summary>
 internal static class PartitionDdl
 {
+    private const string StaysLogged = "UNLOGGED has no effect on a partition: its rows are logged";
+
     /// <summary>A table of a tree as the statement's catalog has it by now.</summary>
     public static Partition Now(DdlContext context, TableDef table) => context.Catalog.PartitionOf(context.Catalog.FindRelation(table.Oid))!;
 
-    /// <summary>Waits for all who use a tree: their statements lock its root alone. Does nothing for a table that is in none.</summary>
+    /// <summary>Waits for all who use a tree: their statements lock its root. Does nothing for a table that is in none.</summary>
     public static void Lock(DdlContext context, TableDef table)
     {
         if (context.Catalog.PartitionOf(table) is { } partition)
@@ -49,7 +51,18 @@ internal static class PartitionDdl
         // the inherited check stands for one of its name that says the same
         IEnumerable<TableConstraint> own = statement.Constraints.Where(constraint => constraint is not TableCheck check
             || !parent.Checks.Any(other => other.Name == check.Name && PartitionFit.MeanTheSame(context, parent, context.Keep(check.Text), other.Text)));
-        return expanded with { Columns = columns, Constraints = [.. expanded.Constraints, .. own], Distribution = statement.Distribution ?? DistributionOf(parent) };
+        if (statement is { IsUnlogged: true, PartitionBy: null })
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, StaysLogged);
+        }
+
+        return expanded with
+        {
+            Columns = columns,
+            Constraints = [.. expanded.Constraints, .. own],
+            Distribution = statement.Distribution ?? DistributionOf(parent),
+            IsUnlogged = statement.IsUnlogged && statement.PartitionBy is not null,
+        };
     }
 
     /// <summary>Behind CREATE TABLE: gives the new table its key, and its place in a tree.</summary>
@@ -78,7 +91,7 @@ internal static class PartitionDdl
         {
             Partition parent = Now(context, (TableDef)context.Find(statement.Likes[0].Source)!);
             PartitionFit.CheckPersistence(context, parent.Table, table, "create");
-            Link(context, parent, table, PartitionKeys.BoundOf(context, parent, table.Name, clause.Bound));
+            Link(context, parent, table, PartitionKeys.BoundOf(context, parent, table.Name, clause.Bound), MayOwnRows(context));
             PartitionForeignKeys.Attached(context, Now(context, table), hasRows: false);
         }
 
@@ -101,16 +114,39 @@ internal static class PartitionDdl
             PartitionIndexes.Give(context, named, index.Name, table);
         }
 
-        DropHiddenIndexes(context, table);
-        bool hasRows = PartitionContent.HasRow(context, context.Catalog.FindTableBySpace(table.SpaceId)!);
-        Link(context, Now(context, named), table, bound);
-        PartitionFit.CheckTriggers(context, attach.Partition);
-        if (hasRows)
+        if (MayOwnRows(context))
         {
-            MoveIn(context, Now(context, table));
+            RowsInRoot.Separate(context, table);
         }
 
-        PartitionForeignKeys.Attached(context, Now(context, table), hasRows);
+        // An UNLOGGED table passes through the root's space, and is logged when its rows come back.
+        bool needsLogging = table.IsUnlogged && !named.IsUnlogged;
+        DropHiddenIndexes(context, table);
+        IReadOnlyList<TableDef> holders = context.Catalog.Reached(context.Catalog.FindTableBySpace(table.SpaceId)!).Holders;
+        Link(context, Now(context, named), table, bound, MayOwnRows(context) && !needsLogging);
+        foreach (TableDef holder in holders)
+        {
+            PartitionBounds.CheckRows(context, Now(context, table), Now(context, holder));
+            PartitionBounds.WidenColumns(context, Now(context, table), Now(context, holder).Table);
+        }
+
+        if (Now(context, table) is var attached && attached.Holders.Contains(attached.Root.Table))
+        {
+            RowsInRoot.MoveIn(context, attached);
+        }
+
+        if (needsLogging && MayOwnRows(context))
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, StaysLogged);
+            RowsInRoot.Separate(context, table);
+        }
+
+        if (Now(context, table).Tree.Any(partition => partition.Table.Triggers.Count > 0))
+        {
+            PartitionFit.CheckTriggers(context, attach.Partition);
+        }
+
+        PartitionForeignKeys.Attached(context, Now(context, table), hasRows: true);
         PartitionIndexes.Settle(context, table);
     }
 
@@ -126,7 +162,7 @@ internal static class PartitionDdl
 
         if (detach.IsConcurrent)
         {
-            context.Notice(SqlStates.SuccessfulCompletion, "CONCURRENTLY has no effect here: other sessions wait until the rows are moved");
+            context.Notice(SqlStates.SuccessfulCompletion, "CONCURRENTLY has no effect here: other sessions wait until the transaction ends");
         }
 
         TableDef root = parent.Root.Table;
@@ -134,14 +170,13 @@ internal static class PartitionDdl
         PartitionForeignKeys.RequireUnreferenced(context, Now(context, table));
         InheritedTriggers.Detach(context, Now(context, table));
         table = Now(context, table).Table;
-        PartitionContent.Copy(context, Now(context, table).Reached, table);
-        PartitionContent.Delete(context, Now(context, table));
+        RowsInRoot.MoveOut(context, Now(context, table));
         Unlink(context, Now(context, table));
         PartitionForeignKeys.Detached(context, root, table);
         PartitionIndexes.Settle(context, table);
     }
 
-    /// <summary>Before a table of a tree is dropped: takes it out of the tree, with its rows, and drops its partitions.</summary>
+    /// <summary>Before a table of a tree is dropped: takes it out of the tree, and drops its partitions.</summary>
     /// <param name="drop">Drops one table.</param>
     public static void Release(DdlContext context, TableDef table, bool isCascade, Action<TableDef> drop)
     {
@@ -150,7 +185,7 @@ internal static class PartitionDdl
         if (partition.Parent is not null)
         {
             KeyDependents.DropOfPartition(context, partition, isCascade);
-            PartitionContent.Delete(context, Now(context, table));
+            RowsInRoot.Delete(context, Now(context, table));
             Unlink(context, Now(context, table));
         }
 
@@ -185,24 +220,19 @@ internal static class PartitionDdl
         }
     }
 
-    /// <summary>Counts once the partition is detached. Null where the default gives the same.</summary>
+    /// <summary>A partition is distributed as its parent. Null where the default gives the same.</summary>
     private static Parsing.Distribution? DistributionOf(TableDef parent) =>
         parent.Distribution.Kind == DistributionKind.Global ? new(true, [], null)
         : parent.Distribution.Columns.Any(ordinal => parent.Columns[ordinal].IsHidden) ? null
         : new(false, [.. parent.Distribution.Columns.Select(ordinal => new Identifier(parent.Columns[ordinal].Name, 0))], parent.IsInDefaultTier ? null : parent.Tier);
 
+    private static bool MayOwnRows(DdlContext context) => context.MembersKnow(ClusterFeature.PartitionStorage);
+
     /// <summary>23514 when the DEFAULT partition has rows within the bound.</summary>
-    private static void Link(DdlContext context, Partition parent, TableDef table, PartitionBound bound)
+    private static void Link(DdlContext context, Partition parent, TableDef table, PartitionBound bound, bool hasOwnRows)
     {
-        PutLink(context, parent.Root.Table, table, new PartitionLink(parent.Table.SpaceId, bound.Encode(parent.KeyTypes)));
-        if (parent.Finder.Default is { } rest && PartitionContent.HasRow(context, Now(context, table).Reached))
-        {
-            throw new DbException(SqlStates.CheckViolation, $"updated partition constraint for default partition \"{rest.Table.Name}\" would be violated by some row")
-            {
-                SchemaName = rest.Table.Schema,
-                TableName = rest.Table.Name,
-            };
-        }
+        PutLink(context, parent.Root.Table, table, new PartitionLink(parent.Table.SpaceId, bound.Encode(parent.KeyTypes), hasOwnRows));
+        PartitionBounds.CheckDefault(context, Now(context, table));
     }
 
     private static void Unlink(DdlContext context, Partition partition)
@@ -211,7 +241,8 @@ internal static class PartitionDdl
         PartitionIndexes.Settle(context, partition.Root.Table);
     }
 
-    private static void PutLink(DdlContext context, TableDef root, TableDef table, PartitionLink? link)
+    /// <param name="link">Null to take the table out of its tree.</param>
+    public static void PutLink(DdlContext context, TableDef root, TableDef table, PartitionLink? link)
     {
         table = context.Catalog.FindTableBySpace(table.SpaceId)!;
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
@@ -220,25 +251,6 @@ internal static class PartitionDdl
         // a transaction that keeps an older view then gets 40001 when it writes; the others plan anew
         context.PutExtras(root.SpaceId, context.State.ExtrasOf(root.SpaceId));
         context.PutTable(table, table.Name, table.Columns);
-        context.Reload();
-    }
-
-    private static void MoveIn(DdlContext context, Partition partition)
-    {
-        try
-        {
-            PartitionContent.Copy(context, partition.Table, partition.Reached);
-        }
-        catch (DbException outside) when (outside is { SqlState: SqlStates.CheckViolation, ConstraintName: null })
-        {
-            throw new DbException(outside.SqlState, $"partition constraint of relation \"{partition.Table.Name}\" is violated by some row", cause: outside)
-            {
-                SchemaName = partition.Table.Schema,
-                TableName = partition.Table.Name,
-            };
-        }
-
-        context.Writer.Truncate(partition.Table.SpaceId);
         context.Reload();
     }
 

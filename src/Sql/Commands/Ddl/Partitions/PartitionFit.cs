@@ -57,7 +57,7 @@ internal static class PartitionFit
                 throw new DbException(SqlStates.FeatureNotSupported, $"ROW triggers with transition tables are not supported on {(partition.IsLeaf ? "partitions" : "partitioned tables")}");
             }
 
-            if ((isOfRows || hasTables) && partition.Order is not null)
+            if (isOfRows && !partition.HasRootOrder && partition.Leaves.Any(leaf => leaf.IsInRoot))
             {
                 throw new DbException(
                     SqlStates.FeatureNotSupported, $"trigger \"{trigger.Name}\" is not supported: partition \"{partition.Table.Name}\" orders its columns differently from \"{partition.Root.Table.Name}\"",
@@ -85,8 +85,6 @@ internal static class PartitionFit
         {
             throw new DbException(SqlStates.FeatureNotSupported, "ON COMMIT DELETE ROWS is not supported for partitions");
         }
-
-        ExclusionDdl.RequireNoPartitions(table, isPartitioned: false, isPartition: table.Indexes.Any(index => index.IsExclusion));
     }
 
     /// <summary>True when two kept texts are the same expression over a table.</summary>

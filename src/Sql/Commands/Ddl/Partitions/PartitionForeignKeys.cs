@@ -27,13 +27,24 @@ internal static class PartitionForeignKeys
         }
     }
 
+    /// <summary>42830 when a leaf of the parent lacks the index, which was then made ON ONLY the parent.</summary>
+    public static void RequireWholeIndex(DdlContext context, ForeignKey key, TableDef parent)
+    {
+        if (context.Catalog.PartitionOf(parent) is { } root && !IndexShapes.CoversLeaves(root, key.IndexIn(parent)!))
+        {
+            throw KeyLink.NoIndex(parent);
+        }
+    }
+
     /// <summary>The root's keys take the place of those like them that a new partition has; 23503 when its rows break one.</summary>
     public static void Attached(DdlContext context, Partition partition, bool hasRows)
     {
-        foreach (ForeignKey own in partition.Table.ForeignKeys)
+        List<ForeignKey> unproved = hasRows ? [.. partition.Root.Table.ForeignKeys] : [];
+        foreach ((ForeignKey own, ForeignKey inRoot) in partition.Table.ForeignKeys.Zip(ReachedTables.KeysIn(partition.Root, partition)))
         {
-            if (partition.Root.Table.ForeignKeys.Any(key => AreAlike(key, ReachedTables.InRoot(partition, own))))
+            if (partition.Root.Table.ForeignKeys.Any(key => AreAlike(key, inRoot)))
             {
+                unproved.RemoveAll(key => AreAlike(key, inRoot) && own is { IsNotValid: false, IsOffAtChild: false, IsOffAtParent: false });
                 ForeignKeyDdl.Remove(context, own);
             }
             else if (!partition.IsLeaf)
@@ -46,7 +57,7 @@ internal static class PartitionForeignKeys
             }
         }
 
-        foreach (ForeignKey key in hasRows ? partition.Root.Table.ForeignKeys : [])
+        foreach (ForeignKey key in unproved)
         {
             ForeignKeyDdl.Prove(context, key, readsRows: true, PartitionDdl.Now(context, partition.Table));
         }

@@ -11,7 +11,7 @@ internal static class PartitionIndexes
     /// <summary>Whose expressions an index has. A hidden index has those of its leaves, and admin comes last among their owners.</summary>
     public static CodeOwner OwnerOf(CatalogSnapshot catalog, TableDef table, string index) => CodeOwner.Of(
         (index.StartsWith(IndexShapes.HiddenPrefix, StringComparison.Ordinal) ? catalog.PartitionOf(table)?.Tree ?? [] : [])
-        .Where(leaf => leaf.IsLeaf && IndexShapes.Uses(leaf, index)).Select(leaf => leaf.Table)
+        .Where(leaf => leaf.IsInRoot && IndexShapes.Uses(leaf, index)).Select(leaf => leaf.Table)
         .OrderBy(leaf => leaf.Owner == UserCatalog.Admin).FirstOrDefault() ?? table);
 
     /// <summary>Behind CREATE INDEX on any table.</summary>
@@ -39,6 +39,18 @@ internal static class PartitionIndexes
         foreach (Partition child in PartitionDdl.Now(context, parent).Children)
         {
             Give(context, parent, name, child.Table);
+        }
+    }
+
+    /// <summary>As <see cref="PassDown"/>, also below the partitions that have the index.</summary>
+    public static void PassDownFully(DdlContext context, TableDef parent, string name)
+    {
+        StackGuard.Check();
+        PassDown(context, parent, name);
+        Partition now = PartitionDdl.Now(context, parent);
+        foreach (Partition child in now.Children.Where(child => !child.IsLeaf))
+        {
+            PassDownFully(context, child.Table, IndexShapes.Below(child, now.Table.AllIndexes.First(index => index.Name == name))!.Name);
         }
     }
 
@@ -154,7 +166,7 @@ internal static class PartitionIndexes
     }
 
     /// <summary>
-    /// Ends every change of a tree: gives its root the hidden indexes that the leaves need, and no others.
+    /// Ends every change of a tree: gives its root the hidden indexes for the leaves whose rows it holds, and no others.
     /// A hidden unique index has the leaf as its first key, and the rows of those leaves that have such an index.
     /// One with expressions has only those rows too: the expressions may fail on others, or show them.
     /// </summary>
@@ -213,7 +225,7 @@ internal static class PartitionIndexes
     {
         HashSet<string> shapes = [.. ClientView.IndexesOf(root.Table).Select(index => IndexShapes.Of(root.Table, index))];
         var alike = from leaf in root.Tree
-                    where leaf.IsLeaf
+                    where leaf.IsInRoot
                     from index in ClientView.IndexesOf(leaf.Table)
                     where index.IsBuilt && IndexShapes.Inherited(leaf, index) is null && (IndexShapes.IsUnique(index) || !shapes.Contains(IndexShapes.Of(leaf.Table, index)))
                     group (leaf.Table, Index: index) by IndexShapes.HiddenName(leaf, index);

@@ -14,7 +14,8 @@ internal static class DateBounds
     public static IEnumerable<BoundComparison> Of(BoundExpression condition) =>
         condition is BoundCall { Operator: "=" or "<" or "<=" or ">" or ">=", Arguments: [var left, var right] } call
         && IsMoment(left.Type) && IsMoment(right.Type)
-            ? [.. Of(left, right, call.Operator[0] != '<', call.Operator[0] != '>'), .. Of(right, left, call.Operator[0] != '>', call.Operator[0] != '<')]
+            ? [.. Of(left, right, call.Operator[0] != '<', call.Operator[0] != '>'),
+                .. Of(right, left, call.Operator[0] != '>', call.Operator[0] != '<')]
             : [];
 
     private static bool IsMoment(SqlType type) => type == SqlType.Date || type == SqlType.Timestamp || type == SqlType.TimestampTz;

@@ -1,0 +1,63 @@
+using Picodata.Core;
+using Picodata.Sql.Plans;
+
+namespace Picodata.Sql;
+
+/// <summary>Writes the scans of spread partitions as one subquery, so that each place can join or group its rows of all of them.</summary>
+internal static class PartitionUnion
+{
+    /// <summary>Every place has to parse and plan the text of each partition.</summary>
+    private const int MostInputs = 256;
+
+    /// <summary>Returns null when the places cannot give these rows.</summary>
+    /// <param name="rowsOf">Writes one input.</param>
+    public static PlacedRows? Of(PartitionScanNode node, FragmentText text, Func<PlanNode, PlacedRows?> rowsOf)
+    {
+        if (node.Inputs.Count == 1)
+        {
+            return rowsOf(node.Inputs[0]);
+        }
+
+        if (node.Inputs.Count > MostInputs || !node.Columns.All(column => Fragment.CanCarry(column.Type))
+            || !node.Order.All(key => key.Expression is BoundSlot && key.NullsFirst != key.Descending))
+        {
+            return null;
+        }
+
+        var inputs = new List<PlacedRows>();
+        var queries = new List<string>();
+        foreach (PlanNode input in node.Inputs)
+        {
+            if (rowsOf(input) is not { } rows || Query(rows, text) is not { } query
+                || (inputs.Count > 0 && !rows.Table!.Spread!.HasPlacesOf(inputs[0].Table!.Spread!)))
+            {
+                return null;
+            }
+
+            inputs.Add(rows);
+            queries.Add(query);
+        }
+
+        // The last column is NULL. It stands for a distribution key that the row lacks, or that differs between the partitions.
+        BoundRange range = text.AddSubquery([.. node.Columns.Select(column => column.Type), SqlType.Int8]);
+        BoundColumn[] columns = [.. range.Columns.Select((column, i) => new BoundColumn(range, i, column.Type))];
+        int[] key = KeyPositions(inputs[0]);
+        bool hasKey = !key.Contains(-1) && inputs.TrueForAll(rows => KeyPositions(rows).SequenceEqual(key));
+        return new PlacedRows($"({string.Join(" UNION ALL ", queries)}) AS {range.Alias}", [], columns[..^1])
+        {
+            Keys = [hasKey ? Array.ConvertAll(key, position => columns[position]) : [columns[^1]]],
+            Table = inputs[0].Table,
+            Aliases = [.. inputs.SelectMany(rows => rows.Aliases)],
+            Order = [.. node.Order.Select(sort => (columns[((BoundSlot)sort.Expression).Slot], sort.Descending))],
+        };
+    }
+
+    private static int[] KeyPositions(PlacedRows rows) => Array.ConvertAll(rows.Keys[0], column => rows.Row.ToList().IndexOf(column));
+
+    private static string? Query(PlacedRows rows, FragmentText text)
+    {
+        string?[] values = [.. rows.Row.Select(text.Of), "CAST(NULL AS int8)"];
+        string selected = string.Join(", ", values.Select((value, i) => $"{value} AS c{i}"));
+        return values.Contains(null) ? null : $"SELECT {selected} {rows.FromWhere}";
+    }
+}

@@ -1,0 +1,73 @@
+using Picodata.Sql.Plans;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// An aggregate, DISTINCT or limit over the scan of spread partitions. Each partition gets a fragment that does this work for its own
+/// rows, and the node does it again over their results.
+/// </summary>
+internal sealed class SpreadPartitions
+{
+    private readonly PlanNode node;
+    private readonly ProjectNode? project;
+    private readonly PartitionScanNode partitions;
+
+    private SpreadPartitions(PlanNode node, ProjectNode? project, PartitionScanNode partitions) =>
+        (this.node, this.project, this.partitions) = (node, project, partitions);
+
+    /// <summary>Returns null unless the node reads only partitions, of which one at least is spread.</summary>
+    public static SpreadPartitions? Below(PlanNode node, Func<uint, bool> isSpread)
+    {
+        ProjectNode? project = node is AggregateNode ? null : node.Children[0] as ProjectNode;
+        return (project?.Input ?? node.Children[0]) is PartitionScanNode partitions
+            && partitions.Holders.Any(holder => isSpread(holder.Table.SpaceId))
+            && partitions.Inputs.All(input => input is FullScanNode or IndexScanNode && ((TableScanNode)input).Table.Spread is not null)
+                ? new SpreadPartitions(node, project, partitions)
+                : null;
+    }
+
+    /// <summary>Returns null when the places cannot do the work for some partition.</summary>
+    /// <param name="queryOf">Begins the fragment of one scan.</param>
+    public PlanNode? Rewrite(Func<TableScanNode, FragmentQuery> queryOf, bool isOrdered)
+    {
+        AggregateNode? merging = null;
+        var inputs = new List<PlanNode>();
+        foreach (TableScanNode scan in partitions.Inputs.Cast<TableScanNode>())
+        {
+            FragmentQuery query = queryOf(scan);
+            PlanNode? input = node is AggregateNode groups ? (merging = query.TryAggregate(groups))?.Input : Selected(query, scan);
+            if (input is null)
+            {
+                return null;
+            }
+
+            inputs.Add(input);
+        }
+
+        PartitionScanNode all = partitions with { Inputs = inputs, Order = node is LimitNode ? partitions.Order : [] };
+        return node switch
+        {
+            AggregateNode groups => PushDown.InGroupOrder(
+                merging! with { Input = all with { NeedsInput = true } }, groups.Sorted && isOrdered),
+            DistinctNode distinct => distinct with { Input = all },
+            TopNNode top => top with { Input = all },
+            _ => (LimitNode)node with { Input = project is null ? all : project with { Input = all } },
+        };
+    }
+
+    /// <summary>A limit selects the scan's own columns, which a merge of the partitions may need.</summary>
+    private PlanNode? Selected(FragmentQuery query, TableScanNode scan) => node switch
+    {
+        LimitNode limit when query.TrySelect(scan) && !HasSubPlans =>
+            PushDown.Cut(query.Node(query.AddOrder(), isMerged: true, limit: query.Limit(limit.Count!, limit.Offset)), scan.Ordinals.Count),
+        TopNNode top when top.Keys.All(key => key.Expression is BoundSlot) && query.TrySelect((PlanNode?)project ?? scan) =>
+            query.Node(top.Keys, isMerged: false, limit: query.Limit(top.Count, top.Offset)),
+        DistinctNode when query.TrySelect((PlanNode?)project ?? scan) && query.Width > 0 =>
+            query.Node([], isMerged: false, head: "DISTINCT "),
+        _ => null,
+    };
+
+    /// <summary>The plans of subqueries need a rewrite of their own.</summary>
+    private bool HasSubPlans =>
+        project?.Outputs.Any(output => ExpressionRewriter.Any(output.Expression, part => part is SubPlanExpression)) == true;
+}

@@ -1,0 +1,109 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>The compiled expressions of an INSERT.</summary>
+/// <param name="Source">Null for one row whose values read no other.</param>
+/// <param name="Values">One for each column of the table, over the source's row.</param>
+internal sealed record InsertedRows(CompiledNode? Source, Evaluator[] Values)
+{
+    public ConflictAction Action { get; init; }
+
+    public TableIndex? Arbiter { get; init; }
+
+    /// <summary>Of DO UPDATE, sorted by ordinal.</summary>
+    public AssignmentShape[] Assignments { get; init; } = [];
+
+    public Evaluator? Where { get; init; }
+
+    public Evaluator[] Returning { get; init; } = [];
+}
+
+/// <summary>
+/// Feeds the rows of an INSERT's source to a table. The source may read that table: a statement's reads do not see its own writes.
+/// </summary>
+internal abstract class InsertingRun : WriteRun
+{
+    private readonly CompiledNode? source;
+
+    /// <summary>Fires the triggers that come before the statement.</summary>
+    protected InsertingRun(InsertedRows rows, TableDef table, TableTriggers? triggers, ExecutionContext context)
+        : base(context, rows.Returning, rows.Returning.Length)
+    {
+        source = rows.Source;
+        if (triggers is not null)
+        {
+            Begin(triggers, rows, table);
+        }
+    }
+
+    /// <summary>Place of the row that an error was about, counted over all calls of <see cref="Add"/>.</summary>
+    public abstract int FailedAt { get; }
+
+    /// <summary>True while rows wait to be sent to other replicasets.</summary>
+    public abstract bool HasPending { get; }
+
+    public sealed override Task? Run() => Add() ?? Complete();
+
+    /// <summary>Takes in all rows of the source; some may be left for <see cref="Complete"/>.</summary>
+    public Task? Add()
+    {
+        try
+        {
+            return source is null ? Insert([]) : AddAll(source);
+        }
+        catch (DbException) when (HasPending)
+        {
+            // The rows before this one come first: with an error of their own, or a lock to wait for.
+            if (Complete() is { } wait)
+            {
+                return wait;
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Inserts one row of the source.</summary>
+    public abstract Task? Insert(Datum[] from);
+
+    /// <summary>Everything that was taken in is written when this gives null.</summary>
+    public abstract Task? Complete();
+
+    private Task? AddAll(CompiledNode from)
+    {
+        using RowSource rows = from.Open(Context);
+        while (rows.MoveNext())
+        {
+            Context.CheckCancelled();
+            if (Insert(rows.Row) is { } wait)
+            {
+                return wait;
+            }
+        }
+
+        return null;
+    }
+
+    private void Begin(TableTriggers triggers, InsertedRows rows, TableDef table)
+    {
+        if (rows.Action == ConflictAction.Replace && triggers.Has(TriggerKind.Update | TriggerKind.Delete))
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported,
+                $"ON CONFLICT DO REPLACE is not supported for table \"{table.Name}\", which has triggers for UPDATE or DELETE",
+                hint: "use ON CONFLICT DO UPDATE");
+        }
+
+        triggers.Begin(TriggerKind.Insert, [], Context.Triggers);
+        if (rows.Action == ConflictAction.Update)
+        {
+            // After the rows, the statement triggers of UPDATE fire first.
+            triggers.Begin(TriggerKind.Update, rows.Assignments, Context.Triggers);
+            List<TriggerEvent> ofInsert = Context.Triggers.OfStatement.FindAll(cause => cause.Event == TriggerKind.Insert);
+            Context.Triggers.OfStatement.RemoveAll(ofInsert.Contains);
+            Context.Triggers.OfStatement.AddRange(ofInsert);
+        }
+    }
+}
