@@ -43,14 +43,16 @@ internal static class RowChecks
     private static IEnumerable<BoundCheck> OfLeaf(BindingContext stored, Partition leaf)
     {
         TableDef store = leaf.Store;
-        ColumnDef key = store.Columns[store.PrimaryIndex!.Parts[0].Ordinal];
-        if (!key.IsHidden && store.Checks.Count + store.ComputedIndexes.Length == 0 && store.Columns.All(one => one.GeneratedText is null))
+
+        // A table that got its primary key later still numbers its rows.
+        ColumnDef? key = store.Columns.FirstOrDefault(column => column is { IsHidden: true, IsKeyField: false, DefaultText: not null });
+        if (key is null && store.Checks.Count + store.ComputedIndexes.Length == 0 && store.Columns.All(one => one.GeneratedText is null))
         {
             return [];
         }
 
         BoundRange range = Binder.TableSource(store).Range;
-        BoundCheck[] rowId = key.IsHidden ? [new BoundCheck(key.Name, NextRowId(stored, key)) { Kind = CheckKind.RowId }] : [];
+        BoundCheck[] rowId = key is null ? [] : [new BoundCheck(key.Name, NextRowId(stored, key)) { Kind = CheckKind.RowId }];
         return rowId.Concat(OfTable(stored, store, range)).Select(check => check with { Store = range });
     }
 
