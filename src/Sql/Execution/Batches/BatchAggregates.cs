@@ -22,12 +22,20 @@ internal abstract class BatchAggregate
     [SkipLocalsInit]
     public void AddSome(Batch batch, RowMask rows, ReadOnlySpan<int> groups)
     {
+        if (rows.IsEmpty)
+        {
+            return;
+        }
+
+        if (rows.Count == batch.Count)
+        {
+            Add(batch, groups[..batch.Count]);
+            return;
+        }
+
         Span<int> picked = stackalloc int[Batch.Size];
         Batch some = batch.Pick(rows, groups, picked);
-        if (some.Count > 0)
-        {
-            Add(some, picked[..some.Count]);
-        }
+        Add(some, picked[..some.Count]);
     }
 
     /// <summary>Takes in groups of another state of the same aggregate, which follow each other there.</summary>
@@ -197,13 +205,20 @@ internal sealed class ExtremeAggregate(BatchExpression argument, int sign) : Bat
     public override void Add(Batch batch, ReadOnlySpan<int> groups)
     {
         BatchColumn values = batch.Column(argument);
-        bool isBits = values.Form == ColumnForm.Bits;
+        (bool isBits, long[] bits) = (values.Form == ColumnForm.Bits, values.Bits);
         for (int i = 0; i < groups.Length; i++)
         {
-            ref Datum kept = ref best[groups[i]];
-            if (!isBits || kept.IsNull || values.Bits[i].CompareTo(kept.AsInt) == sign)
+            // Of adjacent rows in one group, only the best decimal is converted to a numeric.
+            int found = i;
+            for (; values.Form == ColumnForm.Decimal && i + 1 < groups.Length && groups[i + 1] == groups[i]; i++)
             {
-                Take(ref kept, values[i]);
+                found = bits[i + 1].CompareTo(bits[found]) == sign ? i + 1 : found;
+            }
+
+            ref Datum kept = ref best[groups[i]];
+            if (!isBits || kept.IsNull || bits[found].CompareTo(kept.AsInt) == sign)
+            {
+                Take(ref kept, values[found]);
             }
         }
     }

@@ -36,23 +36,16 @@ internal static class SortPrefixes
     /// <param name="skipped">Bytes of a text that earlier prefixes have found equal.</param>
     public static PrefixedRow Of(BatchColumn column, int at, BatchSortKey key, int skipped, int row)
     {
-        if (column.Nulls.Has(at))
+        return column.Nulls.Has(at) ? OfNull(key, row) : column.Form switch
         {
-            return OfNull(key, row);
-        }
-
-        ulong prefix = column.Form switch
-        {
-            ColumnForm.Bits => (ulong)column.Bits[at] ^ Sign,
-            ColumnForm.Utf8 => OfText(column.Text(at)[skipped..]),
-            ColumnForm.Decimal => OfDouble(column.Bits[at] / (double)Decimals.Power(column.Scale)),
-            _ => OfDouble(column.Values[at].AsDouble),
+            ColumnForm.Bits => Of((ulong)column.Bits[at] ^ Sign, key, row),
+            ColumnForm.Utf8 => Of(column.Text(at)[skipped..], key, row),
+            ColumnForm.Decimal => Of(OfDouble(column.Bits[at] / (double)Decimals.Power(column.Scale)), key, row),
+            _ => Of(OfDouble(column.Values[at].AsDouble), key, row),
         };
-        return new PrefixedRow(1, row, key.Descending ? ~prefix : prefix);
     }
 
-    public static PrefixedRow Of(ReadOnlySpan<byte> text, BatchSortKey key, int row) =>
-        new(1, row, key.Descending ? ~OfText(text) : OfText(text));
+    public static PrefixedRow Of(ReadOnlySpan<byte> text, BatchSortKey key, int row) => Of(OfText(text), key, row);
 
     public static PrefixedRow OfNull(BatchSortKey key, int row) => new(key.NullsFirst ? 0 : 2, row, 0);
 
@@ -63,6 +56,11 @@ internal static class SortPrefixes
     /// <summary>Sorts rows that are in the order of the input. Many are sorted digit by digit, the lowest first, leaving out those in which they all agree.</summary>
     public static void Sort(Span<PrefixedRow> rows, BatchWorker worker)
     {
+        if (IsSorted(rows))
+        {
+            return;
+        }
+
         if (rows.Length <= FewRows)
         {
             rows.Sort();
@@ -75,7 +73,7 @@ internal static class SortPrefixes
             (differing, ranks) = (differing | (row.Prefix ^ rows[0].Prefix), ranks | (row.Rank ^ rows[0].Rank));
         }
 
-        Span<PrefixedRow> from = rows, to = differing == 0 && ranks == 0 ? [] : new PrefixedRow[rows.Length];
+        Span<PrefixedRow> from = rows, to = GC.AllocateUninitializedArray<PrefixedRow>(rows.Length);
         while (differing != 0 || ranks != 0)
         {
             worker.CheckCancelled();
@@ -88,6 +86,19 @@ internal static class SortPrefixes
         }
 
         from.CopyTo(rows);
+    }
+
+    private static PrefixedRow Of(ulong prefix, BatchSortKey key, int row) => new(1, row, key.Descending ? ~prefix : prefix);
+
+    private static bool IsSorted(ReadOnlySpan<PrefixedRow> rows)
+    {
+        int next = 1;
+        while (next < rows.Length && rows[next - 1].CompareTo(rows[next]) < 0)
+        {
+            next++;
+        }
+
+        return next >= rows.Length;
     }
 
     /// <param name="shift">Where the digit begins; -1 for the rank.</param>
