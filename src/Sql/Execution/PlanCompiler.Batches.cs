@@ -43,7 +43,8 @@ internal sealed partial class PlanCompiler
             return rows;
         }
 
-        pipelines ??= new PipelineCompiler(input => compiledNodes[input], Expression, scan => Range(scan.Table, scan.Index, scan.Range));
+        pipelines ??= new PipelineCompiler(
+            input => compiledNodes[input], Expression, scan => Range(scan.Table, scan.Index, scan.Range), NextState);
         isForBatches = true;
         BatchForm? batches = node switch
         {
@@ -51,6 +52,8 @@ internal sealed partial class PlanCompiler
             DistinctNode distinct => Aggregated(pipelines.AggregationOf(distinct), demand),
             SortNode sort => Sorted(pipelines.SortOf(sort.Input, sort.Keys, null, null)),
             TopNNode top => Sorted(pipelines.SortOf(top.Input, top.Keys, top.Count, top.Offset)),
+            LimitNode { Count: null, Input: SortNode sort } limit
+                when pipelines.SortOf(sort.Input, sort.Keys, null, limit.Offset) is { } rest => Sorted(rest with { Below = sort }),
             _ => Piped(node, demand),
         };
         isForBatches = false;
@@ -82,7 +85,10 @@ internal sealed partial class PlanCompiler
 
     /// <summary>Nothing is gained where all rows would only pass through.</summary>
     private BatchForm? Piped(PlanNode node, Demand demand) =>
-        demand != Demand.Few && pipelines!.Of(node) is ({ ReadsTable: true, Stages.Length: > 0 } or { LookedUp.Length: > 0 }) and var shape && MayRunAhead(demand, shape.Traits)
+        demand != Demand.Few
+        && pipelines!.Of(node) is { } shape
+        && shape is { ReadsTable: true, Stages.Length: > 0 } or { LookedUp.Length: > 0 } or { Prepare: not null }
+        && MayRunAhead(demand, shape.Traits)
             ? new BatchForm(shape, (statistics, context) => new PipelineRows(shape, statistics, context))
             : null;
 

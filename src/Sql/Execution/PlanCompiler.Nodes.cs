@@ -269,22 +269,8 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Window(WindowNode window)
     {
         CompiledNode input = Node(window.Input);
-        SqlType? key = window.OrderBy.Count == 1 ? window.OrderBy[0].Expression.Type : null;
-        var shape = new WindowShape(
-            Expressions(window.PartitionBy), SortKeys(window.OrderBy),
-            [.. window.Calls.Select(call => WindowCallOf(call, key))]);
+        WindowShape shape = WindowShape.Of(window, Expression);
         return context => new WindowSource(shape, input.Open(context), context);
-    }
-
-    private WindowCallShape WindowCallOf(WindowCall call, SqlType? key)
-    {
-        SqlType? distance = (call.Frame.Start.Offset ?? call.Frame.End.Offset)?.Type;
-        bool byValue = call.Frame.Mode == FrameMode.Range && distance is not null && key is not null;
-        var frame = new FrameShape(
-            call.Frame.Mode, call.Frame.Start.Kind, Optional(call.Frame.Start.Offset), call.Frame.End.Kind, Optional(call.Frame.End.Offset), call.Frame.Exclusion,
-            call.Frame.RangeAdd ?? (byValue ? OperatorTable.TryResolve("+", key!, distance!) : null),
-            call.Frame.RangeSubtract ?? (byValue ? OperatorTable.TryResolve("-", key!, distance!) : null));
-        return new WindowCallShape(call.Function, call.Aggregate, Expressions(call.Arguments), Optional(call.Filter), frame);
     }
 
     private Func<ExecutionContext, RowSource> HashJoin(HashJoinNode join)

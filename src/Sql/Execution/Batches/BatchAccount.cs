@@ -5,13 +5,14 @@ namespace Picodata.Sql.Execution;
 /// <summary>
 /// The memory of a batch operator. Batches cannot spill, so they give way to the row form when they would take nearly all.
 /// </summary>
-internal sealed class BatchAccount(BatchRun run) : MemoryAccount(run.Context.Memory)
+/// <param name="isRowFormSmaller">True when the row form may need less memory even if it cannot spill.</param>
+internal sealed class BatchAccount(BatchRun run, bool isRowFormSmaller = false) : MemoryAccount(run.Context.Memory)
 {
     public override void Charge(long bytes)
     {
         StatementMemory memory = run.Context.Memory;
         if (bytes > 0 && run.CanStartOver && memory.Room - bytes < (memory.Used + bytes) / 3 && (Charged + bytes) * 4 >= memory.Room
-            && SpillFile.IsAllowed(run.Context))
+            && (isRowFormSmaller || SpillFile.IsAllowed(run.Context)))
         {
             throw new BatchOverflowException();
         }

@@ -16,8 +16,7 @@ internal sealed record BatchAggregateCall(
     /// <param name="isStreamed">Groups come in order. The row form then holds one at a time, so only small states are for batches.</param>
     public static bool CanCompile(AggregateCall call, bool readsTable, bool isStreamed)
     {
-        // Those that merge the parts of other instances have no OID, and the same names.
-        if (call.Function.Definition is { Oid: 0 } or { Stored: not null })
+        if (!IsBuiltIn(call.Function))
         {
             return false;
         }
@@ -26,6 +25,9 @@ internal sealed record BatchAggregateCall(
             || call.Function is { Name: "sum" or "avg", ArgumentTypes: [{ Kind: DatumKind.Double }] };
         return isStreamed ? isSmall && !call.Distinct && call.OrderBy.Count == 0 : readsTable || call.OrderBy.Count == 0;
     }
+
+    /// <summary>True for the built-in <c>count</c>, <c>min</c> and <c>max</c>, and <c>sum</c> and <c>avg</c> of exact numbers.</summary>
+    public static bool IsExact(ResolvedFunction function) => IsBuiltIn(function) && Mergeable(function) is not null;
 
     public static BatchAggregateCall Compile(AggregateCall call, BatchInput[] inputs, BatchExpressionCompiler compiler)
     {
@@ -44,6 +46,9 @@ internal sealed record BatchAggregateCall(
             return call.Distinct ? new DistinctAggregate(state, arguments) : state;
         }
     }
+
+    /// <summary>The aggregates that merge the parts of other instances have the same names, but no OID.</summary>
+    private static bool IsBuiltIn(ResolvedFunction function) => function.Definition is { Oid: not 0, Stored: null };
 
     /// <summary>Makes the states of a function whose result does not depend on the order of its rows. Null for other functions.</summary>
     private static Func<BatchExpression[], BatchAggregate>? Mergeable(ResolvedFunction function)

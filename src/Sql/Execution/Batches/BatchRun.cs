@@ -1,6 +1,7 @@
 using System.Globalization;
 using Picodata.Core;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
 
 namespace Picodata.Sql.Execution;
 
@@ -45,6 +46,9 @@ internal sealed class BatchRun(ExecutionContext context) : IDisposable
 
     public Dictionary<BatchInput, List<Datum[]>> KeptRows { get; } = [];
 
+    /// <summary>The computed windows, by their <see cref="BatchWindow.Positions"/>. They outlive a rescan.</summary>
+    public Dictionary<BatchInput, WindowResults> Windows { get; } = [];
+
     /// <summary>The value of each constant, or the error that is raised when a row needs it.</summary>
     public Dictionary<ConstantExpression, (Datum Value, DbException? Error)> Constants { get; } = [];
 
@@ -83,6 +87,16 @@ internal sealed class BatchRun(ExecutionContext context) : IDisposable
         }
     }
 
+    /// <summary>For EXPLAIN ANALYZE, counts a sort node that has run as a part of the node above it.</summary>
+    public void CountSort(SortNode? sort, int rows, long start)
+    {
+        if (sort is not null && context.Statistics is { } statistics)
+        {
+            statistics.Of(sort).Loops++;
+            statistics.Of(sort).Add(rows: rows, ticks: statistics.Time.GetTimestamp() - start);
+        }
+    }
+
     /// <summary>For the statement's thread alone.</summary>
     public BatchWorker OwnWorker() => Add(new BatchWorker(this, context));
 
@@ -115,6 +129,12 @@ internal sealed class BatchRun(ExecutionContext context) : IDisposable
     {
         EndReading();
         KeptRows.Clear();
+        foreach (WindowResults window in Windows.Values)
+        {
+            window.Dispose();
+        }
+
+        Windows.Clear();
         Tables.ReleaseAll();
     }
 

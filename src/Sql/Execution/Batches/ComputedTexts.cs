@@ -10,6 +10,8 @@ internal sealed class ComputedTexts(int rows, MemoryAccount account)
     /// <summary>Small enough to stay out of the large object heap.</summary>
     private const int ChunkBytes = 64 * 1024;
 
+    private const int ShortText = 1024;
+
     private readonly List<byte[]> chunks = [];
 
     /// <summary>Where each row's length and text are stored. Chunks are counted from 1, and 0 stands for NULL.</summary>
@@ -19,7 +21,8 @@ internal sealed class ComputedTexts(int rows, MemoryAccount account)
 
     public void Add(int row, string text)
     {
-        int length = Encoding.UTF8.GetByteCount(text), size = sizeof(int) + length;
+        // A short text is not measured first: a UTF-16 unit takes at most three bytes.
+        int size = sizeof(int) + (text.Length <= ShortText ? 3 * text.Length : Encoding.UTF8.GetByteCount(text));
         if (chunks.Count == 0 || size > chunks[^1].Length - used)
         {
             account.Charge(Math.Max(ChunkBytes, size));
@@ -27,10 +30,10 @@ internal sealed class ComputedTexts(int rows, MemoryAccount account)
             used = 0;
         }
 
+        int length = Encoding.UTF8.GetBytes(text, chunks[^1].AsSpan(used + sizeof(int)));
         MemoryMarshal.Write(chunks[^1].AsSpan(used), in length);
-        Encoding.UTF8.GetBytes(text, chunks[^1].AsSpan(used + sizeof(int)));
         places[row] = (chunks.Count, used);
-        used += size;
+        used += sizeof(int) + length;
     }
 
     /// <summary>False for a row that was not added.</summary>

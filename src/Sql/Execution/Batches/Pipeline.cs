@@ -26,6 +26,12 @@ internal sealed record Pipeline(Func<BatchWorker, BatchSource> Open, bool ReadsT
 {
     public Stage[] Stages { get; init; } = [];
 
+    /// <summary>Computes what the first batches come from, on the statement's thread. Null unless those are the rows of a window.</summary>
+    public Action<BatchRun>? Prepare { get; init; }
+
+    /// <summary>True when <see cref="Prepare"/> can raise an error that the row form would raise after some rows.</summary>
+    public bool CanFailToPrepare { get; init; }
+
     /// <summary>Nodes below the topmost whose rows are the pipeline's.</summary>
     public PlanNode[] Ends { get; init; } = [];
 
@@ -42,7 +48,8 @@ internal sealed record Pipeline(Func<BatchWorker, BatchSource> Open, bool ReadsT
     public IReadOnlyList<ConstantExpression> Constants { get; init; } = [];
 
     /// <summary>Of the stages and the columns.</summary>
-    public BatchTraits Traits => Stages.Aggregate(new BatchTraits(CanFail: !ReadsTable).With(Columns), (sum, stage) => sum + stage.Traits);
+    public BatchTraits Traits =>
+        Stages.Aggregate(new BatchTraits(CanFail: !ReadsTable || CanFailToPrepare).With(Columns), (sum, stage) => sum + stage.Traits);
 
     /// <summary>Other threads cannot count the statement's steps, reach other instances or read through its transaction.</summary>
     public bool CanRun(ExecutionContext context) =>

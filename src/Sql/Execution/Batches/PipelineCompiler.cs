@@ -9,8 +9,10 @@ namespace Picodata.Sql.Execution;
 /// <param name="rowsOf">The ordinary form of a node.</param>
 /// <param name="evaluatorOf">That of an expression.</param>
 /// <param name="rangeOf">That of a scan's range.</param>
+/// <param name="newState">Reserves a slot in <see cref="ExecutionContext.States"/>.</param>
 internal sealed class PipelineCompiler(
-    Func<PlanNode, CompiledNode> rowsOf, Func<BoundExpression, Evaluator> evaluatorOf, Func<IndexScanNode, RangeShape> rangeOf)
+    Func<PlanNode, CompiledNode> rowsOf, Func<BoundExpression, Evaluator> evaluatorOf, Func<IndexScanNode, RangeShape> rangeOf,
+    Func<int> newState)
 {
     /// <summary>Stages call each other, and columns are written out where they are used: both have to end somewhere.</summary>
     private const int MostStages = 32, LargestColumn = 256;
@@ -66,9 +68,8 @@ internal sealed class PipelineCompiler(
         BatchExpressionCompiler compiler = Over(input.Columns);
         BatchSortKey[] keys = compiler.Order(order);
         var threshold = new ThresholdCondition(keys[0].Value);
-        return count is null
-            ? new BatchSort(input, keys, null, null)
-            : new BatchSort(input.Then(threshold.Traits, _ => (source, _) => new FilteredBatches(source, threshold, null)), keys, evaluatorOf(count), offset is null ? null : evaluatorOf(offset));
+        input = count is null ? input : input.Then(threshold.Traits, _ => (source, _) => new FilteredBatches(source, threshold, null));
+        return new BatchSort(input, keys, count is null ? null : evaluatorOf(count), offset is null ? null : evaluatorOf(offset));
     }
 
     private static (BatchInput Input, BatchExpression[] Columns) Table(TableDef table, IReadOnlyList<int> ordinals)
@@ -98,6 +99,7 @@ internal sealed class PipelineCompiler(
             when Of(join.Right) is { ReadsTable: true, Traits.CanFail: false } => HashJoin(join, [], [], join.Condition),
         MaterialiseNode kept when Of(kept.Input) is not null => Input(kept.Input),
         IndexLookupJoinNode join => Lookup(join),
+        WindowNode window => Window(window),
         _ => null,
     };
 
@@ -167,6 +169,24 @@ internal sealed class PipelineCompiler(
         BatchExpressionCompiler compiler = Over(input.Columns);
         BatchExpression[] columns = [.. project.Outputs.Select(output => compiler.Value(output.Expression))];
         return columns.Any(column => column.Traits.Size > LargestColumn) ? null : input with { Columns = columns };
+    }
+
+    /// <summary>Includes the sort below the window. Null unless that sort gets its rows from a table.</summary>
+    private Pipeline? Window(WindowNode window)
+    {
+        BoundExpression[] keys = [.. window.PartitionBy, .. window.OrderBy.Select(key => key.Expression)];
+        SortNode? sort = window.Input is SortNode below && below.Keys.Select(key => key.Expression).SequenceEqual(keys) ? below : null;
+        PlanNode rows = sort?.Input ?? window.Input;
+        if ((sort is null && keys.Length > 0) || keys.Length > ushort.MaxValue || Of(rows) is not { ReadsTable: true })
+        {
+            return null;
+        }
+
+        Pipeline input = Input(rows);
+        BatchExpressionCompiler compiler = Over(input.Columns);
+        BatchWindowCall[] calls =
+            [.. window.Calls.Select(call => BatchWindowCall.Compile(call, WindowCallShape.Of(call, window, evaluatorOf), compiler))];
+        return new BatchWindow(input, compiler.Order(sort?.Keys ?? []), window.PartitionBy.Count, calls, sort, newState()).Output();
     }
 
     private Pipeline Lookup(IndexLookupJoinNode join)

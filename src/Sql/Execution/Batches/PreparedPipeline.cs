@@ -29,6 +29,7 @@ internal sealed class PreparedPipeline
         }
 
         long start = run.Context.Statistics?.Time.GetTimestamp() ?? 0;
+        shape.Prepare?.Invoke(run);
         openers = new StageOpener[stages.Length];
         for (int i = 0; i < stages.Length; i++)
         {

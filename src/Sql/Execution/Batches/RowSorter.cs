@@ -28,8 +28,59 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
     }
 
     /// <summary>Puts the rows in order, and drops those behind the first ones.</summary>
-    public void Sort(long most)
+    public void Sort(long most) => Sort(most, null);
+
+    /// <summary>Puts the rows in order. Returns for each row how many of its leading keys equal those of the row before it.</summary>
+    public ushort[] SortAndCompare()
     {
+        ushort[] equalKeys = new ushort[Count];
+        Sort(Count, equalKeys);
+        return equalKeys;
+    }
+
+    /// <summary>Up to a batch of rows that follow each other; valid until the next call.</summary>
+    public Batch Read(int first)
+    {
+        worker.CheckCancelled();
+        return Read(first, batch.Begin(worker));
+    }
+
+    /// <summary>Fills an empty batch with rows that follow each other.</summary>
+    public Batch Read(int first, Batch empty)
+    {
+        empty.Count = Math.Min(Batch.Size, Count - first);
+        for (int i = 0; i < inputs.Length; i++)
+        {
+            references[i].CopyTo(first, empty.Add(inputs[i]), 0, empty.Count);
+        }
+
+        return empty;
+    }
+
+    public void Dispose()
+    {
+        held.ReleaseAll();
+        sorting.ReleaseAll();
+    }
+
+    private static void CountTies(List<Range> tied, ushort[] equalKeys)
+    {
+        foreach (Range stretch in tied)
+        {
+            foreach (ref ushort count in equalKeys.AsSpan(stretch)[1..])
+            {
+                count++;
+            }
+        }
+    }
+
+    private void Sort(long most, ushort[]? equalKeys)
+    {
+        if (keys.Length == 0)
+        {
+            return;
+        }
+
         sorting.Charge((long)BytesWhileSorting * Count);
         order = new PrefixedRow[Count];
         for (int row = 0; row < order.Length; row++)
@@ -41,31 +92,16 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
         foreach (BatchSortKey key in keys)
         {
             tied = SortBy(key, tied, most);
+            if (equalKeys is not null)
+            {
+                CountTies(tied, equalKeys);
+            }
         }
 
         int kept = (int)Math.Min(most, Count);
         held.Charge(16L * inputs.Length * (kept - Count));
         references = Array.ConvertAll(references, unsorted => InOrder(unsorted, kept));
         order = [];
-        sorting.ReleaseAll();
-    }
-
-    /// <summary>Up to a batch of rows that follow each other; valid until the next call.</summary>
-    public Batch Read(int first)
-    {
-        worker.CheckCancelled();
-        batch.Begin(worker).Count = Math.Min(Batch.Size, Count - first);
-        for (int i = 0; i < inputs.Length; i++)
-        {
-            references[i].CopyTo(first, batch.Add(inputs[i]), 0, batch.Count);
-        }
-
-        return batch;
-    }
-
-    public void Dispose()
-    {
-        held.ReleaseAll();
         sorting.ReleaseAll();
     }
 
@@ -147,11 +183,16 @@ internal sealed class RowSorter(BatchInput[] inputs, BatchSortKey[] keys, BatchW
 
     private void SetPrefixes(ComputedTexts texts, BatchSortKey key, List<Range> stretches, int skipped)
     {
+        int done = 0;
         foreach (Range stretch in stretches)
         {
-            worker.CheckCancelled();
             foreach (ref PrefixedRow row in order.AsSpan(stretch))
             {
+                if (++done % Batch.Size == 0)
+                {
+                    worker.CheckCancelled();
+                }
+
                 row = texts.TryGet(row.Row, out ReadOnlySpan<byte> text)
                     ? SortPrefixes.Of(text[skipped..], key, row.Row)
                     : SortPrefixes.OfNull(key, row.Row);

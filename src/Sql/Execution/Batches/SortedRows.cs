@@ -5,7 +5,11 @@ namespace Picodata.Sql.Execution;
 
 /// <summary>What a sort of batches is made of. Its input reads a table.</summary>
 /// <param name="Count">Null for all rows. Else the input ends with the stage of <see cref="BatchRun.Threshold"/>.</param>
-internal sealed record BatchSort(Pipeline Input, BatchSortKey[] Keys, Evaluator? Count, Evaluator? Offset);
+internal sealed record BatchSort(Pipeline Input, BatchSortKey[] Keys, Evaluator? Count, Evaluator? Offset)
+{
+    /// <summary>The plan's sort node, when these are the rows of an OFFSET above it. Skipped rows are then never decoded.</summary>
+    public SortNode? Below { get; init; }
+}
 
 /// <summary>A pipeline's rows in order, or the first of them. Columns are decoded for those rows alone that are given out.</summary>
 internal sealed class SortedRows(BatchSort shape, NodeStatistics? statistics, ExecutionContext context) : BatchRows(shape.Input.Columns.Length, shape.Input, statistics, context)
@@ -20,6 +24,7 @@ internal sealed class SortedRows(BatchSort shape, NodeStatistics? statistics, Ex
         long wanted = Math.Min(LimitValues.Count(shape.Count, run.Context), int.MaxValue);
         long skipped = Math.Min(LimitValues.Offset(shape.Offset, run.Context), int.MaxValue), most = wanted + skipped;
         RowSorter sorter = run.DisposeAtEnd(new RowSorter(shape.Input.Inputs, shape.Keys, run.OwnWorker()));
+        long start = run.Context.Statistics?.Time.GetTimestamp() ?? 0;
         run.Threshold = null;
         BatchSource source = input.Open();
         while (wanted > 0 && source.Next() is { } batch)
@@ -33,6 +38,7 @@ internal sealed class SortedRows(BatchSort shape, NodeStatistics? statistics, Ex
         }
 
         sorter.Sort(most);
+        run.CountSort(shape.Below, sorter.Count, start);
         return RowsOf(Sorted(sorter, skipped), shape.Input.Columns);
     }
 

@@ -3,65 +3,42 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>A compiled frame; offsets are read once per partition.</summary>
-internal sealed record FrameShape(
-    FrameMode Mode, FrameBoundKind StartKind, Evaluator? StartOffset, FrameBoundKind EndKind, Evaluator? EndOffset, FrameExclusion Exclusion,
-    ResolvedFunction? Add, ResolvedFunction? Subtract)
-{
-    /// <summary>True when the frame of a row begins with the partition and only grows from row to row.</summary>
-    public bool IsRunning => StartKind == FrameBoundKind.UnboundedPreceding && Exclusion == FrameExclusion.None;
-}
-
-/// <summary>A compiled window call.</summary>
-internal sealed record WindowCallShape(ResolvedFunction? Function, ResolvedFunction? Aggregate, Evaluator[] Arguments, Evaluator? Filter, FrameShape Frame);
-
 /// <summary>
 /// One partition as one window call sees it: rows in window order, peers, and the frame of each row.
 /// Offsets of a frame are checked: 22004 for NULL, 22013 for a negative one.
 /// </summary>
 internal sealed class WindowPartition : IWindowRows
 {
-    private readonly PagedRows rows;
-    private readonly int firstArgument;
+    private readonly IWindowInput rows;
     private readonly WindowCallShape call;
-    private readonly SortKeyShape[] order;
     private readonly ExecutionContext context;
-    private readonly Peers peers;
+    private readonly WindowPeers peers;
     private readonly Datum[] arguments;
     private readonly Datum startOffset;
     private readonly Datum endOffset;
     private (int Rows, int Bound) rangeStart, rangeEnd;
 
-    /// <summary>Peer groups of a partition: for each row the number of its group; for each group its first row, with an end mark.</summary>
-    internal sealed record Peers(List<int> GroupOf, List<int> Starts);
-
-    /// <param name="rows">The input's rows, each followed by <see cref="WindowShape.Kept"/>.</param>
-    /// <param name="firstArgument">The slot of the call's first argument in these rows.</param>
-    public WindowPartition(
-        PagedRows rows, int firstArgument, Peers peers, WindowCallShape call, SortKeyShape[] order, ExecutionContext context)
+    public WindowPartition(IWindowInput rows, WindowPeers peers, WindowCallShape call, ExecutionContext context)
     {
         this.rows = rows;
-        this.firstArgument = firstArgument;
         this.peers = peers;
         this.call = call;
-        this.order = order;
         this.context = context;
-        arguments = call.Aggregate is null ? [] : new Datum[call.Arguments.Length];
+        Count = peers.Rows;
+        arguments = call.Aggregate is null ? [] : new Datum[call.ArgumentCount];
         startOffset = Offset(call.Frame.StartOffset, "starting");
         endOffset = Offset(call.Frame.EndOffset, "ending");
     }
 
-    public int Count => peers.GroupOf.Count;
+    public int Count { get; }
 
-    public Datum[] Row(int row) => rows[row].ToArray();
+    public Datum Argument(int row, int index) => rows.Argument(row, index);
 
-    public Datum Argument(int row, int index) => rows[row][firstArgument + index];
+    public int PeerStart(int row) => peers.StartOf(peers.GroupOf(row));
 
-    public int PeerStart(int row) => peers.Starts[peers.GroupOf[row]];
+    public int PeerEnd(int row) => peers.StartOf(peers.GroupOf(row) + 1);
 
-    public int PeerEnd(int row) => peers.Starts[peers.GroupOf[row] + 1];
-
-    public int PeerGroup(int row) => peers.GroupOf[row];
+    public int PeerGroup(int row) => peers.GroupOf(row);
 
     public int FrameStart(int row) => Math.Clamp(Bound(row, call.Frame.StartKind, startOffset, true), 0, Count);
 
@@ -108,7 +85,7 @@ internal sealed class WindowPartition : IWindowRows
             return Datum.Null;
         }
 
-        Datum value = offset.Evaluate(Row(0), context);
+        Datum value = offset.Evaluate([], context);
         if (value.IsNull)
         {
             throw new DbException(SqlStates.NullValueNotAllowed, $"frame {which} offset must not be null");
@@ -158,28 +135,28 @@ internal sealed class WindowPartition : IWindowRows
 
     private int GroupsAway(int row, FrameBoundKind kind, long distance, bool isStart)
     {
-        int groups = peers.Starts.Count - 1;
+        int groups = peers.Groups;
         long bounded = Math.Min(distance, groups + 1L);
-        long group = kind == FrameBoundKind.Preceding ? peers.GroupOf[row] - bounded : peers.GroupOf[row] + bounded;
+        long group = kind == FrameBoundKind.Preceding ? peers.GroupOf(row) - bounded : peers.GroupOf(row) + bounded;
         long mark = isStart ? group : group + 1;
-        return mark < 0 ? 0 : mark > groups ? Count : peers.Starts[(int)mark];
+        return mark < 0 ? 0 : mark > groups ? Count : peers.StartOf((int)mark);
     }
 
     /// <summary>RANGE with an offset: moves a bound on to the first row within the distance, or to the first row beyond it.</summary>
     private void Advance(int row, ref int bound, FrameBoundKind kind, in Datum offset, bool isStart)
     {
-        Datum key = rows[row][^1];
+        Datum key = rows.OrderKey(row);
         if (key.IsNull)
         {
             bound = Math.Max(bound, isStart ? PeerStart(row) : PeerEnd(row));
             return;
         }
 
-        bool up = (kind == FrameBoundKind.Following) != order[0].Descending;
+        bool up = (kind == FrameBoundKind.Following) != call.Frame.Descending;
         ResolvedFunction function = (up ? call.Frame.Add : call.Frame.Subtract)
             ?? throw new DbException(SqlStates.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for this column type");
-        Datum limit = Moved(function, key, offset, up, isLeast: isStart != order[0].Descending);
-        for (; bound < Count && IsBefore(rows[bound][^1], limit, isStart); bound++)
+        Datum limit = Moved(function, key, offset, up, isLeast: isStart != call.Frame.Descending);
+        for (; bound < Count && IsBefore(rows.OrderKey(bound), limit, isStart); bound++)
         {
             context.CheckCancelled();
         }
@@ -210,11 +187,11 @@ internal sealed class WindowPartition : IWindowRows
     {
         if (key.IsNull)
         {
-            return order[0].NullsFirst;
+            return call.Frame.NullsFirst;
         }
 
         int comparison = DatumComparer.Compare(key, limit);
-        int inOrder = order[0].Descending ? -comparison : comparison;
+        int inOrder = call.Frame.Descending ? -comparison : comparison;
         return isStart ? inOrder < 0 : inOrder <= 0;
     }
 
@@ -222,8 +199,8 @@ internal sealed class WindowPartition : IWindowRows
     public bool IsExcluded(int row, int other) => call.Frame.Exclusion switch
     {
         FrameExclusion.CurrentRow => other == row,
-        FrameExclusion.Group => peers.GroupOf[row] == peers.GroupOf[other],
-        FrameExclusion.Ties => other != row && peers.GroupOf[row] == peers.GroupOf[other],
+        FrameExclusion.Group => peers.GroupOf(row) == peers.GroupOf(other),
+        FrameExclusion.Ties => other != row && peers.GroupOf(row) == peers.GroupOf(other),
         _ => false,
     };
 
@@ -312,12 +289,16 @@ internal sealed class WindowPartition : IWindowRows
     private Datum[]? ArgumentsOf(int row, int other)
     {
         context.CheckCancelled();
-        if (IsExcluded(row, other) || (call.Filter is not null && !call.Filter.Holds(Row(other), context)))
+        if (IsExcluded(row, other) || !rows.PassesFilter(other))
         {
             return null;
         }
 
-        rows[other].Slice(firstArgument, arguments.Length).CopyTo(arguments);
+        for (int i = 0; i < arguments.Length; i++)
+        {
+            arguments[i] = rows.Argument(other, i);
+        }
+
         return !call.Aggregate!.IsStrict || !RowEquality.HasNull(arguments) ? arguments : null;
     }
 }

@@ -1,33 +1,42 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>What a window node is made of. Its input is sorted by the partition keys, then by the order keys.</summary>
-internal sealed record WindowShape(Evaluator[] PartitionBy, SortKeyShape[] OrderBy, WindowCallShape[] Calls)
+/// <summary>A window call that is compiled for rows.</summary>
+internal sealed record RowWindowCall(WindowCallShape Shape, Evaluator[] Arguments, Evaluator? Filter)
 {
-    public Evaluator[] Keys { get; } = [.. PartitionBy, .. OrderBy.Select(key => key.Value)];
+    /// <summary>The number of values that are kept with each row: the arguments, and then the result of the filter, if any.</summary>
+    public int Width => Arguments.Length + (Filter is null ? 0 : 1);
+}
 
-    /// <summary>The values that are appended to each row: the arguments of all calls, then the key that a RANGE frame measures.</summary>
-    public Evaluator[] Kept { get; } =
-    [
-        .. Calls.SelectMany(call => call.Arguments),
-        .. Calls.Any(call => call.Frame.Mode == FrameMode.Range && (call.Frame.StartOffset ?? call.Frame.EndOffset) is not null)
-            ? OrderBy.Select(key => key.Value)
-            : [],
-    ];
+/// <summary>A window node that is compiled for rows. Its input is sorted by the keys.</summary>
+/// <param name="Keys">The partition keys, and then the order keys.</param>
+internal sealed record WindowShape(Evaluator[] Keys, int PartitionKeys, RowWindowCall[] Calls)
+{
+    public bool KeepsOrderKey { get; } = Calls.Any(call => call.Shape.Frame.NeedsOrderKey);
+
+    /// <summary>The number of values that are appended to each row: those of the calls, and then the order key, if it is needed.</summary>
+    public int KeptWidth => Calls.Sum(call => call.Width) + (KeepsOrderKey ? 1 : 0);
+
+    public static WindowShape Of(WindowNode window, Func<BoundExpression, Evaluator> compile) => new(
+        [.. window.PartitionBy.Concat(window.OrderBy.Select(key => key.Expression)).Select(compile)], window.PartitionBy.Count,
+        [
+            .. window.Calls.Select(call => new RowWindowCall(
+                WindowCallShape.Of(call, window, compile), [.. call.Arguments.Select(compile)],
+                call.Filter is null ? null : compile(call.Filter))),
+        ]);
 }
 
 /// <summary>Computes window calls, one partition at a time.</summary>
 internal sealed class WindowSource(WindowShape shape, RowSource input, ExecutionContext context) : RowSource(input.Width + shape.Calls.Length)
 {
-    private const int BytesOfPeer = 8;
-
-    private readonly PagedRows rows = new(input.Width + shape.Kept.Length, context);
+    private readonly PagedRows rows = new(input.Width + shape.KeptWidth, context);
     private readonly MemoryAccount account = new(context.Memory);
-    private readonly WindowPartition.Peers peers = new([], []);
+    private readonly WindowPeers peers = new();
     private readonly IEnumerator<Datum>[] results = new IEnumerator<Datum>[shape.Calls.Length];
-    private readonly Datum[] keys = new Datum[shape.Keys.Length], kept = new Datum[input.Width + shape.Kept.Length];
+    private readonly Datum[] keys = new Datum[shape.Keys.Length], kept = new Datum[input.Width + shape.KeptWidth];
     private readonly Datum[] output = new Datum[input.Width + shape.Calls.Length];
 
     /// <summary>True when the input stands on the first row of the next partition; null before the first row.</summary>
@@ -73,19 +82,19 @@ internal sealed class WindowSource(WindowShape shape, RowSource input, Execution
             return false;
         }
 
-        for (int same = ReadKeys(); rows.Count == 0 || same >= shape.PartitionBy.Length; same = ReadKeys())
+        for (int same = ReadKeys(); rows.Count == 0 || same >= shape.PartitionKeys; same = ReadKeys())
         {
-            Keep(beginsGroup: rows.Count == 0 || same < keys.Length);
+            Keep(isPeer: same == keys.Length);
             if ((hasNext = input.MoveNext()) is false)
             {
                 break;
             }
         }
 
-        peers.Starts.Add(rows.Count);
-        for (int i = 0, argument = input.Width; i < results.Length; argument += shape.Calls[i++].Arguments.Length)
+        for (int i = 0, slot = input.Width; i < results.Length; slot += shape.Calls[i++].Width)
         {
-            results[i] = new WindowPartition(rows, argument, peers, shape.Calls[i], shape.OrderBy, context).Compute().GetEnumerator();
+            RowWindowCall call = shape.Calls[i];
+            results[i] = new WindowPartition(new KeptInput(rows, slot, call), peers, call.Shape, context).Compute().GetEnumerator();
         }
 
         return true;
@@ -106,19 +115,30 @@ internal sealed class WindowSource(WindowShape shape, RowSource input, Execution
         return same;
     }
 
-    private void Keep(bool beginsGroup)
+    private void Keep(bool isPeer)
     {
-        if (beginsGroup)
+        peers.Add(isPeer);
+        account.Charge(isPeer ? WindowPeers.BytesOfRow / 2 : WindowPeers.BytesOfRow);
+        input.Current.CopyTo(kept);
+        int slot = input.Width;
+        foreach (RowWindowCall call in shape.Calls)
         {
-            peers.Starts.Add(rows.Count);
+            // The filter may guard against an error in an argument.
+            bool passes = call.Filter?.Holds(input.Row, context) != false;
+            foreach (Evaluator argument in call.Arguments)
+            {
+                kept[slot++] = passes ? argument.Evaluate(input.Row, context) : Datum.Null;
+            }
+
+            if (call.Filter is not null)
+            {
+                kept[slot++] = Datum.Bool(passes);
+            }
         }
 
-        peers.GroupOf.Add(peers.Starts.Count - 1);
-        account.Charge(beginsGroup ? BytesOfPeer : BytesOfPeer / 2);
-        input.Current.CopyTo(kept);
-        for (int i = 0; i < shape.Kept.Length; i++)
+        if (shape.KeepsOrderKey)
         {
-            kept[input.Width + i] = shape.Kept[i].Evaluate(input.Row, context);
+            kept[slot] = keys[^1];
         }
 
         rows.Add(kept);
@@ -127,9 +147,18 @@ internal sealed class WindowSource(WindowShape shape, RowSource input, Execution
     private void ForgetPartition()
     {
         rows.Clear();
-        peers.GroupOf.Clear();
-        peers.Starts.Clear();
+        peers.Clear();
         account.ReleaseAll();
         next = 0;
+    }
+
+    /// <param name="first">The slot of the call's first value.</param>
+    private sealed class KeptInput(PagedRows rows, int first, RowWindowCall call) : IWindowInput
+    {
+        public Datum Argument(int row, int index) => rows[row][first + index];
+
+        public bool PassesFilter(int row) => call.Filter is null || rows[row][first + call.Arguments.Length].AsBool;
+
+        public Datum OrderKey(int row) => rows[row][^1];
     }
 }

@@ -43,7 +43,30 @@ public sealed class BatchTests
         Assert.Contains("In Batches", await client.LinesAsync("EXPLAIN (ANALYZE) EXECUTE q (5, 5000)"));
     }
 
+    [Fact]
+    public async Task A_window_runs_in_batches_unless_its_results_do_not_fit()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        await client.RunAsync(Numbers + "; SET max_parallel_workers_per_gather = 0");
+        Assert.Matches(
+            @"Aggregate .* rows=1 loops=1\)\n  In Batches(.*\n)+.*WindowAgg .* rows=40000 loops=1\)\n(.*\n)+.*Sort .* rows=40000 loops=1\)",
+            await client.LinesAsync("EXPLAIN (ANALYZE, COSTS OFF) SELECT max(s) FROM (SELECT sum(n) OVER (ORDER BY id) AS s FROM t) w"));
+
+        await client.RunAsync("ALTER SYSTEM SET sql_statement_memory_max = 4000000");
+        await client.RunAsync("ALTER SYSTEM SET sql_statement_disk_max = 0");
+        Assert.Equal("(2000)", await client.RunAsync(
+            "SELECT max(cardinality(a)) FROM (SELECT array_agg(n) OVER (ORDER BY id) AS a FROM t WHERE id + 0 <= 2000) w"));
+        Assert.Matches(@"Sort .* loops=2\)", await client.LinesAsync("""
+            EXPLAIN (ANALYZE) SELECT count(*) FROM (SELECT array_agg(n) OVER (ORDER BY id) AS a FROM t WHERE id + 0 <= 2000) w
+            WHERE cardinality(a) > 5
+            """));
+    }
+
     [Theory]
+    [InlineData("SELECT max(s) FROM (SELECT sum(100 / n) FILTER (WHERE n > 0) OVER (ORDER BY id) AS s FROM t) w", "(192400)")]
+    [InlineData("SELECT sum(100 / n) FILTER (WHERE n > 0) OVER (PARTITION BY n) FROM t LIMIT 1", "(-)")]
+    [InlineData("SELECT sum(100 / (n - 1)) OVER (PARTITION BY n) FROM t LIMIT 1", "(-40000)")]
     [InlineData("SELECT id FROM t WHERE 1000 / (300 - id) > 0 LIMIT 2", "(1) (2)")]
     [InlineData("SELECT EXISTS (SELECT FROM t WHERE 1000 / (300 - id) > 0)", "(t)")]
     [InlineData("SELECT count(*) FROM t WHERE n <> 0 AND 100 / n > 1", "(20000)")]
@@ -115,7 +138,7 @@ public sealed class BatchTests
             int same = expected.AsSpan().CommonPrefixLength(given);
 
             // columns of rows that a limit drops are not computed
-            bool isSpared = expected is null && Regex.IsMatch(sql, @" LIMIT \d+( OFFSET \d+)?$");
+            bool isSpared = expected is null && Regex.IsMatch(sql, @" (LIMIT|OFFSET) \d+$");
             Assert.True(expected == given || isSpared, $"{sql}\nrows:    {Around(expected, same)}\nbatches: {Around(given, same)}");
             answered += expected is { Length: > 0 } ? 1 : 0;
         }
