@@ -318,7 +318,7 @@ internal sealed partial class PlanCompiler
     {
         CompiledNode left = Node(operation.Left);
         CompiledNode right = Node(operation.Right);
-        return context => new SetOperationSource(operation.Kind, operation.All, left.Open(context), right.Open(context), right.IsFixed, context);
+        return context => SetOperationSource.Open(operation, left, right, context);
     }
 
     private CommonTableShape DefineTable(CommonTable table)
@@ -337,7 +337,7 @@ internal sealed partial class PlanCompiler
             var dependent = new List<CommonTableRows>();
             foreach (CommonTableShape table in tables)
             {
-                var rows = new CommonTableRows(table.Plan!.Open(context), context, table.IsStreamed);
+                var rows = new CommonTableRows(table.Plan!.Open(context), table.Plan.Width, context, table.IsStreamed);
                 context.States[table.State] = rows;
                 if (!table.Plan.IsFixed)
                 {

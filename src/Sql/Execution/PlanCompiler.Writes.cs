@@ -176,7 +176,7 @@ internal sealed class WithWritesRun(
         {
             if (step.Write is null)
             {
-                Context.States[step.Table.State] = new CommonTableRows(step.Table.Plan!.Open(Context), Context);
+                Context.States[step.Table.State] = new CommonTableRows(step.Table.Plan!.Open(Context), step.Table.Plan.Width, Context);
                 continue;
             }
 
@@ -186,9 +186,8 @@ internal sealed class WithWritesRun(
                 return wait;
             }
 
-            var rows = new CommonTableRows(null, Context);
-            rows.Replace(run.Returned ?? []);
-            Context.States[step.Table.State] = rows;
+            var returned = new ListSource(run.ReturnWidth, run.Returned ?? []);
+            Context.States[step.Table.State] = new CommonTableRows(returned, returned.Width, Context);
         }
 
         return null;

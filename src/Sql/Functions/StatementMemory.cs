@@ -28,6 +28,9 @@ public sealed class StatementMemory
     /// <summary>Bytes; 0 or less means no limit.</summary>
     public long Limit { get; set; }
 
+    /// <summary>The session's share, from which the memory is taken.</summary>
+    internal MemoryShare Share => share;
+
     /// <summary>Bytes now held.</summary>
     public long Used { get; private set; }
 

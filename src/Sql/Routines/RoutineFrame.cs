@@ -134,6 +134,15 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         Returned.Add(value);
     }
 
+    /// <summary>Adds the rows of a query to the set that the function returns.</summary>
+    public void ReturnAll(IReadOnlyList<Datum[]> rows, VariableType columns)
+    {
+        foreach (Datum[] row in rows)
+        {
+            Return(ResultOf(row, columns));
+        }
+    }
+
     /// <summary>A row of a query as the function's result; 42804 unless its columns are those.</summary>
     public Datum ResultOf(Datum[] row, VariableType columns)
     {

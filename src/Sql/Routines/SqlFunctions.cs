@@ -72,7 +72,7 @@ internal static class SqlFunctions
             return result.Rows.Count == 0 ? Datum.Null : frame.ResultOf(result.Rows[0], columns);
         }
 
-        result.Rows.ForEach(row => frame.Return(frame.ResultOf(row, columns)));
+        frame.ReturnAll(result.Rows, columns);
         return Datum.Null;
     }
 

@@ -1,29 +1,17 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 
 namespace Picodata.Sql;
 
 /// <summary>The primary keys of a cursor's rows, for WHERE CURRENT OF.</summary>
-internal sealed class CursorKeys
+/// <param name="tables">The <see cref="BoundQuery.CursorTables"/>. Their keys are the last columns of the rows.</param>
+internal sealed class CursorKeys(IReadOnlyList<TableDef> tables, StoredResult rows)
 {
-    private readonly IReadOnlyList<TableDef> tables;
+    private readonly IReadOnlyList<TableDef> tables = tables;
+    private readonly StoredResult rows = rows;
 
-    /// <summary>Row after row.</summary>
-    private readonly List<Datum> values = [];
-
-    /// <summary>Takes the keys of <see cref="BoundQuery.CursorTables"/> off the ends of the rows.</summary>
-    public CursorKeys(IReadOnlyList<TableDef> tables, List<Datum[]> rows)
-    {
-        this.tables = tables;
-        Width = tables.Sum(table => table.PrimaryIndex!.Parts.Count);
-        for (int i = 0; Width > 0 && i < rows.Count; i++)
-        {
-            values.AddRange(rows[i].AsSpan(^Width));
-            rows[i] = rows[i][..^Width];
-        }
-    }
-
-    /// <summary>Columns that were taken off.</summary>
-    public int Width { get; }
+    /// <summary>The number of key columns, which the client does not see.</summary>
+    public int Width { get; } = tables.Sum(table => table.PrimaryIndex!.Parts.Count);
 
     /// <summary>One value of the key of the row on which a cursor stands; 24000 when it stands on no row of that table.</summary>
     /// <param name="isHeld">The cursor is of an earlier transaction.</param>
@@ -40,7 +28,7 @@ internal sealed class CursorKeys
 
         CursorKeys keys = cursor.Keys!;
         int first = keys.tables.TakeWhile(known => !HasSameKey(known, table)).Sum(known => known.PrimaryIndex!.Parts.Count);
-        return keys.values[((cursor.At - 1) * keys.Width) + first + part];
+        return keys.rows[cursor.At - 1][^keys.Width..][first + part];
     }
 
     /// <summary>The transaction may have altered the table since.</summary>

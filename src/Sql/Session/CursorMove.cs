@@ -1,12 +1,16 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// FETCH and MOVE over rows in memory. The cursor stands on a row (1..n), before the first (0) or behind the last (n + 1).
+/// The rows that one FETCH or MOVE passes. The cursor stands on a row (1..n), before the first (0) or behind the last (n + 1).
 /// </summary>
-internal static class CursorMove
+/// <param name="First">The index of the first row that is passed, from 0.</param>
+/// <param name="Step">1 forward, -1 backward.</param>
+/// <param name="At">Where the cursor stands afterwards.</param>
+internal readonly record struct CursorMove(int First, int Count, int Step, int At)
 {
     /// <summary>True when the cursor has to go back, if only to give its row again.</summary>
     public static bool IsBackward(FetchStatement fetch, int at, int rows) => fetch.Direction switch
@@ -39,42 +43,56 @@ internal static class CursorMove
         });
     }
 
-    /// <summary>The rows that are given, and where the cursor stands afterwards.</summary>
-    public static (List<Datum[]> Rows, int At) Run(FetchStatement fetch, List<Datum[]> rows, int at) => fetch.Direction switch
+    public static CursorMove Of(FetchStatement fetch, int rows, int at) => fetch.Direction switch
     {
         FetchDirection.Next => Forward(rows, at, 1),
-        FetchDirection.Prior => Backward(rows, at, 1),
+        FetchDirection.Prior => Backward(at, 1),
         FetchDirection.First => To(rows, 1),
-        FetchDirection.Last => To(rows, rows.Count),
-        FetchDirection.Absolute => To(rows, fetch.Count < 0 ? rows.Count + 1 + fetch.Count : fetch.Count),
+        FetchDirection.Last => To(rows, rows),
+        FetchDirection.Absolute => To(rows, fetch.Count < 0 ? rows + 1 + fetch.Count : fetch.Count),
         FetchDirection.Relative => To(rows, at + fetch.Count),
         FetchDirection.ForwardAll => Forward(rows, at, long.MaxValue),
-        FetchDirection.BackwardAll => Backward(rows, at, long.MaxValue),
-        FetchDirection.Forward when fetch.Count < 0 => Backward(rows, at, Negated(fetch.Count)),
+        FetchDirection.BackwardAll => Backward(at, long.MaxValue),
+        FetchDirection.Forward when fetch.Count < 0 => Backward(at, Negated(fetch.Count)),
         FetchDirection.Backward when fetch.Count < 0 => Forward(rows, at, Negated(fetch.Count)),
         _ when fetch.Count == 0 => To(rows, at),
-        FetchDirection.Backward => Backward(rows, at, fetch.Count),
+        FetchDirection.Backward => Backward(at, fetch.Count),
         _ => Forward(rows, at, fetch.Count),
     };
 
-    private static long Negated(long count) => count == long.MinValue ? long.MaxValue : -count;
-
-    private static (List<Datum[]> Rows, int At) Forward(List<Datum[]> rows, int at, long count)
+    /// <summary>The rows that are passed, out of all rows of the cursor.</summary>
+    public IReadOnlyList<Datum[]> RowsOf(IReadOnlyList<Datum[]> all)
     {
-        int first = Math.Min(at, rows.Count);
-        int taken = (int)Math.Min(count, rows.Count - first);
-        return (rows.GetRange(first, taken), taken < count ? rows.Count + 1 : first + taken);
+        if (all is ResultRange stored)
+        {
+            return stored.Part(First, Count, Step);
+        }
+
+        var passed = new Datum[Count][];
+        for (int i = 0; i < Count; i++)
+        {
+            passed[i] = all[First + (i * Step)];
+        }
+
+        return passed;
     }
 
-    private static (List<Datum[]> Rows, int At) Backward(List<Datum[]> rows, int at, long count)
+    private static long Negated(long count) => count == long.MinValue ? long.MaxValue : -count;
+
+    private static CursorMove Forward(int rows, int at, long count)
+    {
+        int first = Math.Min(at, rows);
+        int taken = (int)Math.Min(count, rows - first);
+        return new CursorMove(first, taken, 1, taken < count ? rows + 1 : first + taken);
+    }
+
+    private static CursorMove Backward(int at, long count)
     {
         int before = Math.Max(0, at - 1);
         int taken = (int)Math.Min(count, before);
-        List<Datum[]> found = rows.GetRange(before - taken, taken);
-        found.Reverse();
-        return (found, taken < count ? 0 : before - taken + 1);
+        return new CursorMove(before - 1, taken, -1, taken < count ? 0 : before - taken + 1);
     }
 
-    private static (List<Datum[]> Rows, int At) To(List<Datum[]> rows, long place) =>
-        place < 1 ? ([], 0) : place > rows.Count ? ([], rows.Count + 1) : ([rows[(int)place - 1]], (int)place);
+    private static CursorMove To(int rows, long place) =>
+        place < 1 ? new(0, 0, 1, 0) : place > rows ? new(0, 0, 1, rows + 1) : new((int)place - 1, 1, 1, (int)place);
 }

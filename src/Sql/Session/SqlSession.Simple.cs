@@ -121,21 +121,11 @@ public sealed partial class SqlSession
         UtilityResult result = statement is RestoreStatement restore
             ? await (await CommandsFor(restore)).Restore.RunAsync(restore, output).ConfigureAwait(false)
             : await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
-        WriteRows(result, output);
+        if (result.Columns is not null)
+        {
+            await runner.SendRowsAsync(result, output).ConfigureAwait(false);
+        }
+
         return result.Tag;
-    }
-
-    private static void WriteRows(UtilityResult result, ISessionOutput output)
-    {
-        if (result.Columns is null)
-        {
-            return;
-        }
-
-        output.RowDescription(result.Columns);
-        foreach (Datum[] row in result.Rows)
-        {
-            output.Row(row);
-        }
     }
 }

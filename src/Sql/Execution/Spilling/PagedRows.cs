@@ -4,16 +4,15 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql.Execution;
 
 /// <summary>
-/// A list of rows that can be read in any order. It moves pages of rows to the disk when the statement's memory is short.
+/// A list of rows that can be read in any order. It moves pages of rows to the disk when its memory is short.
 /// </summary>
-internal sealed class PagedRows(int width, ExecutionContext context) : IDisposable
+internal sealed class PagedRows(int width, IPageBudget account) : IDisposable
 {
     private const int PageBytes = 32 << 10;
 
     /// <summary>A window reads at several places of its partition at once.</summary>
     private const int AlwaysResident = 8;
 
-    private readonly MemoryAccount account = new(context.Memory);
     private readonly List<Page> pages = [];
     private readonly List<int> starts = [];
 
@@ -21,6 +20,11 @@ internal sealed class PagedRows(int width, ExecutionContext context) : IDisposab
     private readonly Queue<Page> resident = [];
     private Page open = new();
     private Page? lastRead;
+
+    public PagedRows(int width, ExecutionContext context)
+        : this(width, new StatementPages(context))
+    {
+    }
 
     public int Count => open.Start + open.Count;
 
@@ -80,8 +84,9 @@ internal sealed class PagedRows(int width, ExecutionContext context) : IDisposab
         Page page = pages[number];
         if (page.Values is null)
         {
-            page.Values = page.Stored!.Read().Single();
+            Datum[] values = page.Stored!.Read().Single();
             account.Charge(page.Bytes);
+            page.Values = values;
             MakeResident(page);
         }
 
@@ -91,12 +96,12 @@ internal sealed class PagedRows(int width, ExecutionContext context) : IDisposab
     private void MakeResident(Page page)
     {
         resident.Enqueue(page);
-        while (resident.Count > (page.Bytes > 2 * PageBytes ? 1 : AlwaysResident) && SpillFile.IsNeeded(context, account.Charged))
+        while (resident.Count > (page.Bytes > 2 * PageBytes ? 1 : AlwaysResident) && account.IsShort)
         {
             Page oldest = resident.Dequeue();
             if (oldest.Stored is null)
             {
-                oldest.Stored = new SpilledRun(context.SpillFile);
+                oldest.Stored = new SpilledRun(account.File);
                 oldest.Stored.Write(oldest.Values.AsSpan(0, oldest.Count * width));
                 oldest.Stored.Complete();
             }

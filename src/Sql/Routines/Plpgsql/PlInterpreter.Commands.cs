@@ -122,7 +122,7 @@ internal sealed partial class PlInterpreter
         UtilityResult found = RunQuery(query, long.MaxValue);
         VariableType columns = VariableType.Of(found.Columns ?? throw NoRows(found)), expected = frame.Called.Result;
         CheckColumns(columns.Shape!.Types, expected.IsRow ? expected.Shape?.Types : [expected.Type], "structure of query does not match function result type");
-        found.Rows.ForEach(row => frame.Return(frame.ResultOf(row, columns)));
+        frame.ReturnAll(found.Rows, columns);
         rowCount = found.Rows.Count;
         SetFound(rowCount > 0);
     }
@@ -182,7 +182,7 @@ internal sealed partial class PlInterpreter
         SetFound(rowCount > 0);
         if (fetch.Targets is not null)
         {
-            Assign(fetch.Targets, done.Rows.FirstOrDefault(), VariableType.Of(done.Columns!));
+            Assign(fetch.Targets, done.Rows is [var row, ..] ? row : null, VariableType.Of(done.Columns!));
         }
     }
 

@@ -118,6 +118,28 @@ internal sealed class RoutineHost(
         }
     }
 
+    /// <summary>Copies the rows of FETCH, because a body may close the cursor while it reads them. Throws 53200.</summary>
+    private UtilityResult InMemory(UtilityResult fetched)
+    {
+        var account = new MemoryAccount(frame.Memory);
+        var rows = new List<Datum[]>();
+        try
+        {
+            foreach (Datum[] row in fetched.Rows)
+            {
+                evaluation.ThrowIfCancelled();
+                account.Charge(StatementMemory.SizeOf(row));
+                rows.Add(row);
+            }
+
+            return fetched with { Rows = rows };
+        }
+        finally
+        {
+            account.ReleaseAll();
+        }
+    }
+
     private async ValueTask<bool> EndInsideAsync(bool commits, bool chains)
     {
         TransactionCharacteristics modes = transaction.Modes;
@@ -164,6 +186,8 @@ internal sealed class RoutineHost(
                 return UtilityResult.Of(
                     await commands.Value.Cursors.DeclareAsync(
                         declare, planned.Variables!.Source, [], parameters, planned).ConfigureAwait(false));
+            case FetchStatement fetch:
+                return InMemory(commands.Value.Cursors.Fetch(fetch));
             case CreateTableStatement { AsQuery: { } query } create:
                 return UtilityResult.Of(
                     await commands.Value.Ddl.Tables.CreateAsAsync(create, query, planned.Variables, parameters).ConfigureAwait(false));

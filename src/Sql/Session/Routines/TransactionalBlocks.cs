@@ -85,7 +85,7 @@ internal sealed partial class TransactionalBlocks(
                     SqlStates.SerializationFailure, "a table was altered while the block was running", hint: "Run it again.");
             }
 
-            result.Rows.ForEach(row => held.Charge(StatementMemory.SizeOf(row)));
+            held.Charge(result.Rows.Sum(row => StatementMemory.SizeOf(row)));
             switch (step.Source)
             {
                 case BlockLet let when result.Rows.Count > 1:

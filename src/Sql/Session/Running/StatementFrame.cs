@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Storage;
@@ -10,7 +9,7 @@ namespace Picodata.Sql;
 /// The state of the statement that a session has open. A call of a function sets this state aside (<see cref="CallScope"/>).
 ///
 /// At most one statement of storage's transaction is open. If a portal is still pulling its rows when another statement begins,
-/// the remaining rows are read into memory first.
+/// the remaining rows are stored first.
 /// </summary>
 internal sealed class StatementFrame(SessionTransaction transaction, StatementMemory memory)
 {
@@ -35,7 +34,7 @@ internal sealed class StatementFrame(SessionTransaction transaction, StatementMe
         return transaction.BeginStatement();
     }
 
-    /// <summary>Reads the remaining rows of the running portal into memory, so that another statement can begin.</summary>
+    /// <summary>Stores the remaining rows of the running portal, so that another statement can begin.</summary>
     public void Settle()
     {
         if (Running is not { } portal)
@@ -43,16 +42,9 @@ internal sealed class StatementFrame(SessionTransaction transaction, StatementMe
             return;
         }
 
-        var rest = new List<Datum[]>();
         RowSource rows = portal.Open!.Rows!;
-        while (rows.MoveNext())
-        {
-            Datum[] row = rows.Current.ToArray();
-            Memory.Charge(StatementMemory.SizeOf(row));
-            rest.Add(row);
-        }
-
-        portal.KeepRows(rest, Memory);
+        using StoredResult rest = StoredResult.Read(rows, portal.Open.Context);
+        portal.KeepRows(new ResultRange(rest, rows.Width), Memory);
         Close(portal);
     }
 

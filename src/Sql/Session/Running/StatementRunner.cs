@@ -119,6 +119,11 @@ internal sealed class StatementRunner(
             {
                 output.Row(kept[portal.At++]);
                 sent++;
+                if (output.PendingBytes > ICommandOutput.FlushAt)
+                {
+                    evaluation.ThrowIfCancelled();
+                    await FlushAsync(output);
+                }
             }
         }
         else if (portal.Open?.Rows is { } source)
@@ -152,6 +157,21 @@ internal sealed class StatementRunner(
         frame.Finish(portal);
         notices.SendTo(output);
         output.CommandComplete(tag);
+    }
+
+    /// <summary>Writes the rows of a statement without a plan, in a simple query. Those of FETCH may exceed the memory.</summary>
+    public async ValueTask SendRowsAsync(UtilityResult result, ISessionOutput output)
+    {
+        output.RowDescription(result.Columns!);
+        foreach (Datum[] row in result.Rows)
+        {
+            output.Row(row);
+            if (output.PendingBytes > ICommandOutput.FlushAt)
+            {
+                evaluation.ThrowIfCancelled();
+                await FlushAsync(output);
+            }
+        }
     }
 
     public async ValueTask<UtilityResult> CollectAsync(PlannedStatement planned, Datum[] parameters, long mostRows = long.MaxValue)

@@ -7,7 +7,7 @@ using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
-/// <summary>Runs DECLARE, FETCH, MOVE and CLOSE. A cursor holds all its rows in memory.</summary>
+/// <summary>Runs DECLARE, FETCH, MOVE and CLOSE. DECLARE computes and stores all rows of the cursor.</summary>
 internal sealed class CursorCommands(
     SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, SessionPlans plans, StatementRunner runner,
     Portals portals)
@@ -44,9 +44,12 @@ internal sealed class CursorCommands(
             throw new DbException(SqlStates.FeatureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH");
         }
 
-        UtilityResult result = await runner.CollectAsync(planned, parameters).ConfigureAwait(false);
-        var keys = new CursorKeys(((BoundQuery)planned.Plan!.Bound).CursorTables, result.Rows);
-        var prepared = new PreparedStatement("", sql, planned) { Columns = [.. result.Columns!.SkipLast(keys.Width)], IsOfCursor = true };
+        using OpenStatement open = await runner.StartAsync(planned, parameters);
+        using StoredResult rows = StoredResult.Read(open.Rows!, open.Context);
+        open.Complete();
+        var keys = new CursorKeys(((BoundQuery)open.Plan.Bound).CursorTables, rows);
+        ResultColumn[] columns = [.. open.Plan.Columns!.SkipLast(keys.Width)];
+        var prepared = new PreparedStatement("", sql, planned) { Columns = columns, IsOfCursor = true };
         var cursor = new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
         {
             Stamp = transaction.Stamp,
@@ -58,7 +61,7 @@ internal sealed class CursorCommands(
             CreatedAt = evaluation.StatementTimestamp,
             State = PortalState.Running,
         };
-        portals.Add(cursor, result.Rows);
+        portals.Add(cursor, new ResultRange(rows, columns.Length));
         return "DECLARE CURSOR";
     }
 
@@ -81,7 +84,7 @@ internal sealed class CursorCommands(
             frame.Settle();
         }
 
-        List<Datum[]> rows = cursor.Kept ?? [];
+        IReadOnlyList<Datum[]> rows = cursor.Kept ?? [];
         if (cursor.IsScroll == false && CursorMove.IsBackward(fetch, cursor.At, rows.Count))
         {
             throw new DbException(
@@ -89,11 +92,11 @@ internal sealed class CursorCommands(
                 hint: "Declare it with SCROLL option to enable backward scan.");
         }
 
-        (List<Datum[]> found, int at) = CursorMove.Run(fetch, rows, cursor.At);
-        cursor.At = at;
+        CursorMove move = CursorMove.Of(fetch, rows.Count, cursor.At);
+        cursor.At = move.At;
         return fetch.IsMove
-            ? UtilityResult.Of($"MOVE {found.Count}")
-            : new UtilityResult($"FETCH {found.Count}", cursor.Columns, found);
+            ? UtilityResult.Of($"MOVE {move.Count}")
+            : new UtilityResult($"FETCH {move.Count}", cursor.Columns, move.RowsOf(rows));
     }
 
     /// <summary>The columns that FETCH returns; null for MOVE, and when the cursor does not exist.</summary>

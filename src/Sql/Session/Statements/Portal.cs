@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 
@@ -32,8 +33,8 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
     /// <summary>Its statement while that is open and may return more rows; else null.</summary>
     public OpenStatement? Open { get; set; }
 
-    /// <summary>Rows that were taken into memory.</summary>
-    public List<Datum[]>? Kept { get; private set; }
+    /// <summary>Its rows, after its statement has ended.</summary>
+    public IReadOnlyList<Datum[]>? Kept { get; private set; }
 
     /// <summary>Next row of <see cref="Kept"/>. For cursors: number of the row that the cursor stands on, 0 before the first.</summary>
     public int At { get; set; }
@@ -66,10 +67,14 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
         Take(LeastBytes + (sizeof(char) * Name.Length) + StatementMemory.SizeOf(Parameters));
     }
 
-    /// <summary>Takes over the rows that a statement has collected, or throws 53200.</summary>
-    public void KeepRows(List<Datum[]> rows, StatementMemory collected)
+    /// <summary>Holds a stored result, or takes over the rows that a statement has collected. Throws 53200.</summary>
+    public void KeepRows(IReadOnlyList<Datum[]> rows, StatementMemory collected)
     {
-        if (share is not null)
+        if (rows is ResultRange range)
+        {
+            range.Result.Hold();
+        }
+        else if (share is not null)
         {
             long bytes = rows.Sum(row => StatementMemory.SizeOf(row));
             collected.HandOver(bytes);
@@ -81,6 +86,12 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
 
     public void Release()
     {
+        if (Kept is ResultRange range)
+        {
+            range.Result.Dispose();
+            Kept = null;
+        }
+
         if (share is not null)
         {
             Statement.Release(share);

@@ -30,7 +30,7 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
 
     /// <summary>Throws 53200 if the portal does not fit in the session's memory. The one unnamed portal is not counted.</summary>
     /// <param name="rows">A cursor's rows.</param>
-    public void Add(Portal portal, List<Datum[]>? rows = null)
+    public void Add(Portal portal, IReadOnlyList<Datum[]>? rows = null)
     {
         try
         {
@@ -54,7 +54,7 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
     }
 
     /// <summary>Gives a portal the rows that the current statement has collected, if it has any.</summary>
-    public void KeepRows(Portal portal, List<Datum[]>? rows)
+    public void KeepRows(Portal portal, IReadOnlyList<Datum[]>? rows)
     {
         if (rows is not null)
         {
@@ -119,7 +119,7 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         }
     }
 
-    /// <summary>Marks all portals as done, except cursors WITH HOLD. Those outlive the transaction, with their rows in memory.</summary>
+    /// <summary>Marks all portals as done, except cursors WITH HOLD. Those outlive the transaction, with their rows.</summary>
     public void KeepHoldCursors()
     {
         foreach (Portal portal in byName.Values)

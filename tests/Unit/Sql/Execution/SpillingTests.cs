@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage.Files;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Spread;
@@ -32,6 +33,19 @@ public sealed class SpillingTests
         "SELECT DISTINCT v, few FROM t ORDER BY 1, 2",
         "SELECT DISTINCT ON (v) v, id FROM t ORDER BY v, id DESC",
         "SELECT v FROM t UNION SELECT md5(k::text) FROM t ORDER BY 1",
+        "SELECT v, k % 2 FROM t INTERSECT SELECT v, few FROM t WHERE id % 7 > 0 ORDER BY 1, 2",
+        "SELECT v, k % 2 FROM t EXCEPT SELECT v, few FROM t WHERE id % 7 > 0 ORDER BY 1, 2",
+        "SELECT v FROM t WHERE few > 0 INTERSECT ALL SELECT v FROM t WHERE id % 7 > 0 ORDER BY 1",
+        "SELECT v FROM t EXCEPT ALL SELECT v FROM t WHERE id % 7 > 1 ORDER BY 1",
+        """
+        SELECT (SELECT count(*) FROM (SELECT v FROM t WHERE few = g EXCEPT SELECT v FROM t WHERE id > 7000) e)
+        FROM generate_series(0, 1) g
+        """,
+        "WITH w AS MATERIALIZED (SELECT * FROM t) SELECT id, v FROM w WHERE few = 1 UNION ALL SELECT k, v FROM w WHERE amount > 2000",
+        """
+        WITH RECURSIVE r AS (SELECT 0 AS n, v FROM t UNION ALL SELECT n + 1, v || n FROM r WHERE n < 2)
+        SELECT n, count(*), min(v) FROM r GROUP BY 1 ORDER BY 1
+        """,
         "SELECT v, count(*), sum(amount), min(k), array_agg(id) FROM t GROUP BY v ORDER BY v",
         "SELECT v, few, count(*) FROM t GROUP BY ROLLUP (v, few) ORDER BY 1, 2",
         "SELECT count(DISTINCT v), count(DISTINCT amount), sum(DISTINCT k) FROM t",
@@ -74,7 +88,11 @@ public sealed class SpillingTests
         await client.RunAsync(Tables);
         await places.SpreadAsync();
         string[] queries =
-            [Sort, "SELECT v, sum(amount) FROM t GROUP BY 1 ORDER BY 1", "SELECT rank() OVER (ORDER BY v) FROM t ORDER BY id"];
+        [
+            Sort, "SELECT v, sum(amount) FROM t GROUP BY 1 ORDER BY 1", "SELECT rank() OVER (ORDER BY v) FROM t ORDER BY id",
+            "SELECT v FROM t EXCEPT ALL SELECT v FROM t WHERE id % 7 > 1 ORDER BY 1",
+            "BEGIN; DECLARE c CURSOR FOR SELECT * FROM t ORDER BY id; FETCH ALL c; COMMIT",
+        ];
         List<string> expected = [];
         foreach (string query in queries)
         {
@@ -101,6 +119,53 @@ public sealed class SpillingTests
         Assert.Null(await client.TryAsync($"DO $$ BEGIN PERFORM 1 / (id - 7) FROM ({Sort}) sorted; END $$", SqlStates.DivisionByZero));
         Assert.Null(await client.TryAsync($"CREATE TABLE c AS SELECT 1 / (id - 7) FROM ({Sort}) sorted", SqlStates.DivisionByZero));
         Assert.Null(await client.TryAsync($"COPY (SELECT 1 / (id - 7) FROM ({Sort}) sorted) TO STDOUT", SqlStates.DivisionByZero));
+        Assert.Empty(FilesOf(bench));
+    }
+
+    [Fact]
+    public async Task A_held_cursor_scrolls_in_its_file_until_it_is_closed()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        await client.RunAsync(Tables);
+        const string rows = "SELECT id, v FROM t";
+        (string forward, string backward) = (await client.RunAsync(rows), await client.RunAsync(rows + " ORDER BY id DESC"));
+        await client.RunAsync(LittleMemory);
+        await client.RunAsync($"DECLARE c SCROLL CURSOR WITH HOLD FOR {rows}");
+        Assert.Single(FilesOf(bench));
+        Assert.Equal(forward, await client.RunAsync("FETCH ALL c"));
+        Assert.Equal(backward, await client.RunAsync("FETCH BACKWARD ALL c"));
+        Assert.Equal(await client.RunAsync(rows + " WHERE id = 12345"), await client.RunAsync("FETCH ABSOLUTE 12345 c"));
+        await client.RunAsync("CLOSE c");
+        Assert.Empty(FilesOf(bench));
+
+        await client.RunAsync($"BEGIN; DECLARE c CURSOR FOR {rows}; MOVE 77 c");
+        Assert.Equal("(77)", await client.RunAsync("DELETE FROM t WHERE CURRENT OF c RETURNING id"));
+        await client.RunAsync("ROLLBACK");
+        Assert.Null(await client.TryAsync("DECLARE c CURSOR WITH HOLD FOR SELECT v, 1 / (id - 19000) FROM t", SqlStates.DivisionByZero));
+        Assert.Empty(FilesOf(bench));
+        await client.RunAsync("ALTER SYSTEM SET sql_statement_disk_max = 0");
+        Assert.Null(await client.TryAsync($"DECLARE c CURSOR WITH HOLD FOR {rows}", SqlStates.OutOfMemory));
+    }
+
+    [Fact]
+    public async Task The_portal_of_a_fetch_keeps_the_rows_of_a_closed_cursor()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using ISqlSession session = bench.Session();
+        var client = new SqlClient(session);
+        await client.RunAsync(LittleMemory);
+        await client.RunAsync("BEGIN; DECLARE c CURSOR FOR SELECT generate_series(1, 30000)");
+        await session.ParseAsync("", "FETCH ALL c", [], CancellationToken.None);
+        IPortal portal = await session.BindAsync("p", "", [], [], CancellationToken.None);
+        var output = new TextOutput(session);
+        output.Describe(portal.Columns);
+        await session.ExecuteAsync(portal, 1, output, CancellationToken.None);
+        await client.RunAsync("CLOSE c");
+        Assert.Equal("(2) (3)", await client.RunAsync("FETCH 2 p"));
+        await session.ExecuteAsync(portal, 0, output, CancellationToken.None);
+        Assert.EndsWith("29999\n30000\nFETCH 30000\n", output.Take());
+        await client.RunAsync("COMMIT");
         Assert.Empty(FilesOf(bench));
     }
 

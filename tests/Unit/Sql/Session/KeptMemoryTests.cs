@@ -23,6 +23,7 @@ public sealed class KeptMemoryTests : IAsyncLifetime
         await using (var admin = new SqlClient(bench.Session("admin")))
         {
             await admin.RunAsync("create user bob; create schema bob authorization bob");
+            await admin.RunAsync("alter system set sql_statement_disk_max = 0");
         }
 
         bob = new SqlClient(session = Open());
@@ -97,6 +98,15 @@ public sealed class KeptMemoryTests : IAsyncLifetime
         Assert.Equal(13, clients.Used / 1_000_000);
         await bob.RunAsync("commit");
         Assert.Equal(0, clients.Used);
+    }
+
+    [Fact]
+    public async Task A_cursor_that_may_spill_leaves_half_of_the_share()
+    {
+        await using var admin = new SqlClient(bench.Session("admin"));
+        await admin.RunAsync("alter system reset sql_statement_disk_max");
+        await bob.RunAsync("declare c cursor with hold for select repeat('x', 5000) || g from generate_series(1, 2000) g");
+        Assert.InRange(clients.Used / 1_000_000, 1, SessionMegabytes / 2);
     }
 
     [Fact]

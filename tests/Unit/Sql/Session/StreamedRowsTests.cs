@@ -14,6 +14,7 @@ public sealed class StreamedRowsTests
     {
         await using SqlServer server = await SqlServer.StartAsync();
         await server.RunAsync("alter system set sql_statement_memory_max = 1048576");
+        await server.RunAsync("alter system set sql_statement_disk_max = 0");
         await using SqlClient client = server.Connect();
         Assert.Equal("(5000050000)", await client.RunAsync($"{Numbers} select sum(i) from t"));
         Assert.Equal("(6)", await client.RunAsync("select count(*) from generate_series(1, 9) g where g = 9 or g in (select n % 6 from generate_series(1, 100000) n)"));
