@@ -79,6 +79,17 @@ public sealed class ExecutablePlan
         return program.Value!.Evaluate([], context);
     }
 
+    /// <summary>The expression of a query without FROM, ready to be evaluated in a context that serves only such expressions.</summary>
+    internal Evaluator ValueIn(ExecutionContext context)
+    {
+        if (program is not { Cells: 0, Locals: 0, States: 0 })
+        {
+            context.Start(program.Cells, program.Locals, program.States);
+        }
+
+        return program.Value!;
+    }
+
     private static StatementOutcome Finish(Task? wait, WriteRun run) => wait is not null
         ? new StatementOutcome(wait, 0, null)
         : new StatementOutcome(null, run.AffectedRows, run.Returned is null ? null : new ListSource(run.ReturnWidth, run.Returned));

@@ -157,6 +157,7 @@ internal sealed partial class PlanCompiler
         Intrinsic.IntAdd => new IntArithmetic<AddRule>(left, right),
         Intrinsic.IntSubtract => new IntArithmetic<SubtractRule>(left, right),
         Intrinsic.IntMultiply => new IntArithmetic<MultiplyRule>(left, right),
+        Intrinsic.IntModulo => new IntArithmetic<ModuloRule>(left, right),
         >= Intrinsic.IntEqual and <= Intrinsic.IntGreaterOrEqual => ComparisonFactory.Make((ComparisonOperator)(intrinsic - Intrinsic.IntEqual), left, right, DatumKind.Int),
         >= Intrinsic.DoubleEqual and <= Intrinsic.DoubleGreaterOrEqual =>
             ComparisonFactory.Make((ComparisonOperator)(intrinsic - Intrinsic.DoubleEqual), left, right, DatumKind.Double),

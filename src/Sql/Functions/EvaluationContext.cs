@@ -47,6 +47,9 @@ public sealed class EvaluationContext
 {
     private Dictionary<Type, object>? features;
 
+    /// <summary>A function that is called for each row asks for the same feature each time.</summary>
+    private (Type? Type, object? Value) lastFeature;
+
     public EvaluationContext(TypeContext types) => Types = types;
 
     /// <summary>Settings for text forms of values; time zone.</summary>
@@ -118,13 +121,22 @@ public sealed class EvaluationContext
     }
 
     /// <summary>Gives functions registered by other rooms (pg_catalog's) the object that they work on.</summary>
-    public void SetFeature<T>(T feature) where T : class => (features ??= [])[typeof(T)] = feature;
+    public void SetFeature<T>(T feature) where T : class
+    {
+        (features ??= [])[typeof(T)] = feature;
+        lastFeature = default;
+    }
 
     /// <summary>The object put in by <see cref="SetFeature{T}"/>, by its type or by an interface of a lower layer; 0A000 when the session has none.</summary>
-    public T Feature<T>() where T : class =>
-        features is not null && features.TryGetValue(typeof(T), out object? feature)
-            ? (T)feature
-            : FindImplementation<T>() ?? throw Lacks(typeof(T));
+    public T Feature<T>() where T : class
+    {
+        if (lastFeature.Type != typeof(T))
+        {
+            lastFeature = (typeof(T), FindFeature<T>() ?? FindImplementation<T>() ?? throw Lacks(typeof(T)));
+        }
+
+        return (T)lastFeature.Value!;
+    }
 
     private DbException Lacks(Type feature)
     {

@@ -15,7 +15,7 @@ public enum Intrinsic : byte
 {
     None,
     /// <summary>64-bit, checked: 22003 <c>bigint out of range</c> on overflow.</summary>
-    IntAdd, IntSubtract, IntMultiply,
+    IntAdd, IntSubtract, IntMultiply, IntModulo,
     IntEqual, IntNotEqual, IntLess, IntLessOrEqual, IntGreater, IntGreaterOrEqual,
     DoubleAdd, DoubleSubtract, DoubleMultiply,
     /// <summary>PostgreSQL's order: NaN equals NaN and is above all.</summary>

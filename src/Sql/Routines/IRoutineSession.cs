@@ -14,9 +14,13 @@ internal interface IRoutineSession
     /// <summary>What the next statement sees.</summary>
     CatalogState Catalog { get; }
 
-    /// <summary>Sets the running statement aside, and takes the rights and settings that the function runs with; 42501 without the right to execute it. Until the result is disposed of.</summary>
-    /// <param name="asksRight">False for a trigger: that was asked of who made it.</param>
-    IDisposable Enter(StoredFunction function, bool asksRight);
+    /// <summary>Begins a call, or throws 42501 without the right to execute the function.</summary>
+    /// <param name="asksRight">False for a trigger, whose creator needed that right.</param>
+    /// <returns>True when <see cref="Enter"/> would change nothing for expressions that do not use the session.</returns>
+    bool Admit(StoredFunction function, bool asksRight);
+
+    /// <summary>Suspends the running statement, and takes the function's rights and settings, until the result is disposed of.</summary>
+    IDisposable Enter(StoredFunction function);
 
     /// <summary>The statement's plan for the present catalog.</summary>
     CachedPlan PlanOf(PlannedStatement statement);

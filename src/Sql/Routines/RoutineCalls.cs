@@ -18,6 +18,9 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
 
     private readonly Dictionary<(StoredFunction Function, string Variant), KeptBody> kept = [];
     private readonly Dictionary<(SqlType From, SqlType To, int Modifier), PlannedStatement> conversions = [];
+    private readonly EvaluationContext evaluation = session.Evaluation;
+    private Execution.ExecutionContext? spareContext;
+    private (CalledFunction? Called, KeptBody? Body) lastCall;
     private int depth, statements;
 
     public IRoutineSession Session => session;
@@ -36,10 +39,31 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
     /// <summary>Before each statement of a body: throws 57014 after a cancel, and lets other sessions go first now and then.</summary>
     public void CountStatement()
     {
-        session.Evaluation.ThrowIfCancelled();
-        if (++statements % 16 == 0)
+        evaluation.ThrowIfCancelled();
+        if (++statements % 32 == 0)
         {
             RunningStatement.YieldIfLong();
+        }
+    }
+
+    /// <summary>A context in which one call evaluates its expressions without tables.</summary>
+    public Execution.ExecutionContext RentContext()
+    {
+        Execution.ExecutionContext context = spareContext ?? new Execution.ExecutionContext(null!, evaluation, new StatementMemory(0));
+        (spareContext, context.Memory.Limit) = (null, memory.Limit);
+        return context;
+    }
+
+    public void ReturnContext(Execution.ExecutionContext context)
+    {
+        // A context that has had cells, locals or states may still refer to large values.
+        if (context is { Cells: [], Locals: [], States: [] })
+        {
+            (context.Parameters, spareContext) = ([], context);
+        }
+        else
+        {
+            context.End();
         }
     }
 
@@ -56,7 +80,11 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
         return frame.Returned.Select(row => width == 0 ? [row] : row.IsNull ? new Datum[width] : row.AsRecord);
     }
 
-    public IDisposable Enter(StoredFunction function) => session.Enter(function, asksRight: true);
+    public IDisposable Enter(StoredFunction function)
+    {
+        session.Admit(function, asksRight: true);
+        return session.Enter(function);
+    }
 
     /// <summary>Runs the body of DO.</summary>
     public void RunBlock(string body)
@@ -100,11 +128,17 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
 
     private KeptBody KeptOf(CalledFunction called)
     {
+        if (ReferenceEquals(lastCall.Called, called))
+        {
+            return lastCall.Body!;
+        }
+
         if (!kept.TryGetValue((called.Function, called.Variant), out KeptBody? body))
         {
             Keep(kept, (called.Function, called.Variant), body = new KeptBody(called.Function.Parsed));
         }
 
+        lastCall = (called, body);
         return body;
     }
 
@@ -133,8 +167,8 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
             throw RoutineErrors.TooDeep();
         }
 
-        session.Evaluation.ThrowIfCancelled();
-        using IDisposable entered = session.Enter(frame.Called.Function, asksRight);
+        evaluation.ThrowIfCancelled();
+        frame.Begin(mayEnterLater: session.Admit(frame.Called.Function, asksRight));
         long held = memory.Used;
         depth++;
         try
@@ -146,6 +180,7 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
             depth--;
             memory.Release(memory.Used - held);
             plans.Trim();
+            frame.End();
         }
     }
 }

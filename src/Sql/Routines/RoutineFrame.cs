@@ -3,7 +3,6 @@ using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.Plans;
 
 namespace Picodata.Sql.Routines;
 
@@ -15,6 +14,9 @@ internal sealed class KeptBody(RoutineBody body)
     /// <summary>By the number of the statement.</summary>
     public PlannedStatement?[] Plans { get; } = new PlannedStatement?[body.Statements.Count];
 
+    /// <summary>By the number of the statement; null unless it has been evaluated as an expression.</summary>
+    public ExpressionPlan?[] Expressions { get; } = new ExpressionPlan?[body.Statements.Count];
+
     /// <summary>By slot, with the catalog that said so.</summary>
     public (CatalogState? Catalog, VariableType Type)[] Declared { get; } = new (CatalogState?, VariableType)[body.Variables.Count];
 }
@@ -23,6 +25,10 @@ internal sealed class KeptBody(RoutineBody body)
 internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, KeptBody kept)
 {
     private Execution.ExecutionContext? expressions;
+    private IDisposable? entered;
+
+    /// <summary>True while the call has not used its session. The calling statement is suspended only when it does.</summary>
+    private bool isDeferred;
 
     public RoutineCalls Calls => calls;
 
@@ -42,17 +48,47 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
     /// <summary>The rows of a function that returns a set, so far. They are charged to <see cref="RoutineCalls.Memory"/>.</summary>
     public List<Datum> Returned => field ??= [];
 
-    private IRoutineSession Session => calls.Session;
+    /// <summary>The session, with the calling statement suspended.</summary>
+    public IRoutineSession Session
+    {
+        get
+        {
+            Enter();
+            return calls.Session;
+        }
+    }
+
+    /// <inheritdoc cref="RoutineCalls.Memory"/>
+    public StatementMemory Memory
+    {
+        get
+        {
+            Enter();
+            return calls.Memory;
+        }
+    }
+
+    public CatalogState Catalog => calls.Session.Catalog;
+
+    /// <summary>Begins the call. Unless this throws, <see cref="End"/> must follow.</summary>
+    public void Begin(bool mayEnterLater)
+    {
+        isDeferred = true;
+        if (!mayEnterLater)
+        {
+            Enter();
+        }
+    }
 
     /// <summary>The statement with its plan, which is made anew when variables that it reads have other types.</summary>
     /// <param name="change">Makes the statement that is planned of the one that was written.</param>
     public PlannedStatement Prepare(RoutineSql sql, Func<Statement, Statement>? change = null)
     {
-        if (kept.Plans[sql.Number] is { } planned && planned.Variables!.Fit(Types))
-        {
-            return planned;
-        }
+        return kept.Plans[sql.Number] is { } planned && planned.Variables!.Fit(Types) ? planned : PrepareAnew(sql, change);
+    }
 
+    private PlannedStatement PrepareAnew(RoutineSql sql, Func<Statement, Statement>? change)
+    {
         Statement statement = sql.Refusal is { } refusal ? throw RoutineErrors.Within(refusal, null) : change?.Invoke(sql.Statement) ?? sql.Statement;
         var variables = new VariableBindings(sql.Names, [.. Types], kept.Body.ParameterCount, kept.Body.Conflict)
         {
@@ -65,25 +101,49 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         return made;
     }
 
-    /// <summary>The value of an expression. One that reads no table is computed here, without a statement.</summary>
-    public (Datum Value, SqlType Type) Evaluate(RoutineSql sql)
+    /// <summary>The plan of an expression, for the present catalog and the present types of the variables.</summary>
+    public ExpressionPlan PlanOf(RoutineSql sql)
     {
         PlannedStatement planned = Prepare(sql);
-        CachedPlan plan = Session.PlanOf(planned);
-        if (plan.Columns is not [{ Type: var type }])
+        ExpressionPlan? known = kept.Expressions[sql.Number];
+        if (known?.ValueType is null || known.Plan != planned.Plan || !ReferenceEquals(known.Plan.Catalog, Catalog))
         {
-            throw new DbException(SqlStates.SyntaxError, $"query returned {plan.Columns?.Count} columns");
+            CachedPlan plan = Session.PlanOf(planned);
+            return known?.Plan == plan ? known : kept.Expressions[sql.Number] = new ExpressionPlan(plan);
         }
 
-        if (plan.Bound.Accesses.Count == 0 && plan.Plan.Root is ProjectNode { Input: OneRowNode })
+        if (known.NeedsSession)
         {
-            return (Compute(plan, Values), type);
+            Enter();
         }
 
-        UtilityResult result = Run(planned, Values, mostRows: 2, sql.Text);
-        return result.Rows.Count > 1
-            ? throw new DbException(SqlStates.CardinalityViolation, "query returned more than one row")
-            : (result.Rows.Count == 0 ? Datum.Null : result.Rows[0][0], result.Columns![0].Type);
+        return known;
+    }
+
+    public (Datum Value, SqlType Type) Evaluate(RoutineSql sql) => Evaluate(sql, PlanOf(sql));
+
+    /// <summary>The value of an expression. One that reads no table is computed here, without a statement.</summary>
+    public (Datum Value, SqlType Type) Evaluate(RoutineSql sql, ExpressionPlan expression) =>
+        expression.ValueType is { } type ? (Compute(expression.Plan, Values), type) : Query(sql, expression.Plan);
+
+    /// <summary>The value of an expression whose <see cref="ExpressionPlan.ValueType"/> is an integer type.</summary>
+    /// <param name="isNull">It is set for NULL, and never cleared.</param>
+    public long ComputeInteger(ExpressionPlan expression, ref bool isNull)
+    {
+        Execution.ExecutionContext context = ContextFor(Values);
+        return expression.Plan.Plan.ValueIn(context).EvaluateInt([], context, ref isNull);
+    }
+
+    public void End()
+    {
+        if (expressions is not null)
+        {
+            calls.ReturnContext(expressions);
+            expressions = null;
+        }
+
+        isDeferred = false;
+        entered?.Dispose();
     }
 
     public Datum Evaluate(RoutineSql sql, VariableType wanted)
@@ -115,9 +175,18 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
     public static long CountOf(UtilityResult result) =>
         long.TryParse(result.Tag.AsSpan(result.Tag.LastIndexOf(' ') + 1), CultureInfo.InvariantCulture, out long count) ? count : result.Rows.Count;
 
+    /// <summary>True when a type is a plain integer type, and the number is in its range.</summary>
+    public static bool Holds(VariableType type, long number) => type.Declared == SqlType.Int8
+        || (type.Declared == SqlType.Int4 && number == (int)number) || (type.Declared == SqlType.Int2 && number == (short)number);
+
     /// <summary>A value as it is assigned to another type. Rows go field by field: missing ones are NULL, and those that are left over are dropped.</summary>
     public Datum Convert(Datum value, SqlType from, VariableType to)
     {
+        if (value.Kind == DatumKind.Int && from.IsInteger && Holds(to, value.AsInt))
+        {
+            return value;
+        }
+
         if (value.Kind == DatumKind.Record && to.IsRow)
         {
             (value, from) = (to.Shape is null || ReferenceEquals(value.Shape, to.Shape) ? value : ConvertFields(value, to), to.Type);
@@ -130,7 +199,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
     /// <summary>Adds a row to the set that the function returns.</summary>
     public void Return(Datum value)
     {
-        calls.Memory.Charge(StatementMemory.SizeOf([value]));
+        Memory.Charge(StatementMemory.SizeOf([value]));
         Returned.Add(value);
     }
 
@@ -152,6 +221,29 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         return isWhole ? Convert(row[0], types[0], result) : Convert(Datum.Record(row, columns.Shape), SqlType.Record, result);
     }
 
+    private void Enter()
+    {
+        if (isDeferred)
+        {
+            entered = calls.Session.Enter(called.Function);
+            isDeferred = false;
+            expressions?.Memory.Limit = calls.Memory.Limit;
+        }
+    }
+
+    private (Datum Value, SqlType Type) Query(RoutineSql sql, CachedPlan plan)
+    {
+        if (plan.Columns is not [_])
+        {
+            throw new DbException(SqlStates.SyntaxError, $"query returned {plan.Columns?.Count} columns");
+        }
+
+        UtilityResult result = Run(Prepare(sql), Values, mostRows: 2, sql.Text);
+        return result.Rows.Count > 1
+            ? throw new DbException(SqlStates.CardinalityViolation, "query returned more than one row")
+            : (result.Rows.Count == 0 ? Datum.Null : result.Rows[0][0], result.Columns![0].Type);
+    }
+
     private Datum ConvertFields(Datum record, VariableType to)
     {
         StackGuard.Check();
@@ -167,9 +259,19 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
 
     private Datum Compute(CachedPlan plan, Datum[] parameters)
     {
-        expressions ??= new Execution.ExecutionContext(null!, Session.Evaluation, new StatementMemory(calls.Memory.Limit));
-        expressions.Parameters = parameters;
-        return plan.Plan.Compute(expressions);
+        Execution.ExecutionContext context = ContextFor(parameters);
+        return plan.Plan.ValueIn(context).Evaluate([], context);
+    }
+
+    private Execution.ExecutionContext ContextFor(Datum[] parameters)
+    {
+        expressions ??= calls.RentContext();
+        if (expressions.Parameters != parameters)
+        {
+            expressions.Parameters = parameters;
+        }
+
+        return expressions;
     }
 
     private void CheckVolatility(PlannedStatement planned)

@@ -36,6 +36,7 @@ internal sealed class RoutinePlans(MemoryShare session)
         bodies.Remove(body);
         Array.ForEach(body.Plans, planned => planned?.Release());
         Array.Clear(body.Plans);
+        Array.Clear(body.Expressions);
     }
 
     public void Clear()

@@ -38,6 +38,17 @@ internal readonly struct MultiplyRule : IIntRule
     }
 }
 
+/// <summary>It never overflows, but throws 22012 for a divisor of 0.</summary>
+internal readonly struct ModuloRule : IIntRule
+{
+    public static bool TryApply(long left, long right, out long result)
+    {
+        // Many processors divide 32-bit numbers several times as fast.
+        result = right != 0 && (ulong)(left | right) <= uint.MaxValue ? (uint)left % (uint)right : NumberOperators.Modulo(left, right);
+        return true;
+    }
+}
+
 /// <summary>int8 arithmetic; 22003 on overflow.</summary>
 internal sealed class IntArithmetic<TRule>(Evaluator left, Evaluator right) : Evaluator
     where TRule : struct, IIntRule

@@ -69,7 +69,7 @@ internal static class NumberOperators
         }
 
         builder.Binary("/", left, right, result, (a, b) => Datum.Int(Narrow(Divide(a.AsInt, b.AsInt), result)));
-        builder.Binary("%", left, right, result, (a, b) => Datum.Int(Modulo(a.AsInt, b.AsInt)));
+        builder.Binary("%", left, right, result, (a, b) => Datum.Int(Modulo(a.AsInt, b.AsInt)), Intrinsic.IntModulo);
         if (left != right)
         {
             return;

@@ -21,7 +21,7 @@ internal sealed partial class PlInterpreter
         (Flow flow, bool hasRun) = (Flow.Next, false);
         foreach (bool _ in rounds)
         {
-            Session.Evaluation.ThrowIfCancelled();
+            frame.Calls.CountStatement();
             (flow, hasRun) = (RunAll(loop.Body), true);
             flow = flow == Flow.Continue && wanted == loop.Label ? Flow.Next : flow;
             if (flow != Flow.Next)
@@ -78,7 +78,7 @@ internal sealed partial class PlInterpreter
         long size = found.Rows.Sum(row => StatementMemory.SizeOf(row));
         try
         {
-            frame.Calls.Memory.Charge(size);
+            frame.Memory.Charge(size);
             if (found.Rows.Count == 0)
             {
                 Assign(loop.Targets, null, columns);
@@ -92,7 +92,7 @@ internal sealed partial class PlInterpreter
         }
         finally
         {
-            frame.Calls.Memory.Release(size);
+            frame.Memory.Release(size);
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed partial class PlInterpreter
             return like.Fields.Aggregate(frame.Types[like.Slot]!, (type, field) => type.Field(type.FindField(body.Variables[like.Slot].Name, field)));
         }
 
-        CatalogState catalog = Session.Catalog;
+        CatalogState catalog = frame.Catalog;
         ref (CatalogState? Catalog, VariableType Type) known = ref frame.Kept.Declared[variable.Slot];
         known = ReferenceEquals(known.Catalog, catalog) ? known : (catalog, Resolve(variable.Type, catalog.Catalog));
         return known.Type;
@@ -67,7 +67,29 @@ internal sealed partial class PlInterpreter
 
     private void Assign(PlAssign assign)
     {
-        (Datum value, SqlType type) = frame.Evaluate(assign.Value);
+        ExpressionPlan plan = frame.PlanOf(assign.Value);
+        if (plan.ValueType is not { IsInteger: true })
+        {
+            Assign(assign, plan);
+            return;
+        }
+
+        // Counters and sums need no conversion, and take no memory that is counted.
+        (bool isNull, int slot) = (false, assign.Target.Slot);
+        long number = frame.ComputeInteger(plan, ref isNull);
+        if (!isNull && !followsValue[slot] && RoutineFrame.Holds(frame.Types[slot]!, number) && assign.Target.Fields.Count == 0)
+        {
+            frame.Values[slot] = Datum.Int(number);
+        }
+        else
+        {
+            Assign(assign.Target, isNull ? Datum.Null : Datum.Int(number), plan.ValueType);
+        }
+    }
+
+    private void Assign(PlAssign assign, ExpressionPlan plan)
+    {
+        (Datum value, SqlType type) = frame.Evaluate(assign.Value, plan);
         Assign(assign.Target, value, type);
     }
 

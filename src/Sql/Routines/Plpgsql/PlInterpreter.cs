@@ -16,7 +16,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
     /// <summary>By slot: a record, or the operand of CASE, which takes the type of what it is given.</summary>
     private readonly bool[] followsValue = new bool[frame.Values.Length];
 
-    private VariableMemory variableMemory = new(frame.Calls.Memory, frame.Values.Length);
+    private VariableMemory variableMemory = new(frame);
 
     /// <summary>The statement that runs, or has failed; null between them.</summary>
     private PlStatement? current;
@@ -35,7 +35,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
         Return,
     }
 
-    private IRoutineSession Session => frame.Calls.Session;
+    private IRoutineSession Session => frame.Session;
 
     private int FoundSlot => body.ParameterCount;
 
@@ -86,30 +86,36 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
 
     private Flow RunAll(IReadOnlyList<PlStatement> statements)
     {
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
-        {
-            throw RoutineErrors.TooDeep();
-        }
-
         PlStatement? outer = current;
         Flow flow = Flow.Next;
         for (int i = 0; i < statements.Count && flow == Flow.Next; i++)
         {
             frame.Calls.CountStatement();
-            flow = RunOne(current = statements[i]);
+            PlStatement statement = current = statements[i];
+            if (statement is PlAssign assign)
+            {
+                Assign(assign);
+            }
+            else
+            {
+                flow = RunOne(statement);
+            }
         }
 
         current = outer;
         return flow;
     }
 
+    /// <summary>Runs any statement but an assignment, which is the most frequent one and contains no others.</summary>
     private Flow RunOne(PlStatement statement)
     {
+        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        {
+            throw RoutineErrors.TooDeep();
+        }
+
         switch (statement)
         {
-            case PlAssign assign:
-                Assign(assign);
-                return Flow.Next;
             case PlChoice choice:
                 return Choose(choice);
             case PlBlock block:

@@ -4,7 +4,7 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql.Routines;
 
 /// <summary>Counts the large variables of one call against the statement's memory. The end of the call releases them.</summary>
-internal struct VariableMemory(StatementMemory memory, int slots)
+internal struct VariableMemory(RoutineFrame frame)
 {
     /// <summary>Smaller values are not counted: the depth of calls bounds their sum.</summary>
     private const long Small = 4096;
@@ -17,9 +17,9 @@ internal struct VariableMemory(StatementMemory memory, int slots)
         long size = SizeOf(value) is > Small and var large ? large : 0;
         if (size > 0 || charged?[slot] > 0)
         {
-            charged ??= new long[slots];
-            memory.Release(charged[slot]);
-            memory.Charge(charged[slot] = size);
+            charged ??= new long[frame.Values.Length];
+            frame.Memory.Release(charged[slot]);
+            frame.Memory.Charge(charged[slot] = size);
         }
     }
 

@@ -21,6 +21,7 @@ internal sealed class RoutineHost(
     SessionPlans plans, StatementRunner runner, Portals portals, TransactionUndo undo, TransactionControl control,
     Lazy<SessionCommands> commands, RoundWatch? watch) : IRoutineSession
 {
+    private StatementMemory? variables;
     private int subtransactions;
 
     public EvaluationContext Evaluation => evaluation;
@@ -35,7 +36,7 @@ internal sealed class RoutineHost(
         return portals.Contains(name);
     }
 
-    public IDisposable Enter(StoredFunction function, bool asksRight)
+    public bool Admit(StoredFunction function, bool asksRight)
     {
         if (asksRight)
         {
@@ -43,7 +44,12 @@ internal sealed class RoutineHost(
         }
 
         watch?.Start();
-        StatementMemory variables = evaluation.Feature<RoutineCalls>().Memory;
+        return function.Settings.Count == 0 && ownerRights.DefinerOf(function) == settings.Identity!.Definer && !transaction.HasDdl;
+    }
+
+    public IDisposable Enter(StoredFunction function)
+    {
+        variables ??= evaluation.Feature<RoutineCalls>().Memory;
         bool hasSpread = engine.Options.Shards?.HasSpread == true || transaction.Elsewhere is not null;
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);
         try
