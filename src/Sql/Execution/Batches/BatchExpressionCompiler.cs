@@ -45,12 +45,6 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
     private static bool IsConstant(BoundExpression expression) => !ExpressionRewriter.Any(
         expression, part => part is BoundSlot or SubPlanExpression or BoundCall { Function.Definition.Stored: not null });
 
-    /// <summary>Types of users have checks and casts that may call anything.</summary>
-    private static bool IsSerial(BoundExpression part) => part is SubPlanExpression
-        or BoundCall { Function: { Volatility: not Volatility.Immutable } or { Definition.Stored: not null } }
-        or BoundCast { Cast.Volatility: not Volatility.Immutable }
-        or BoundCast { Type: { Definition: not null } or { Element.Definition: not null } };
-
     private BatchExpression Compound(BoundExpression expression)
     {
         StackGuard.Check();
@@ -64,9 +58,32 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
                 calls.GetValueOrDefault(call) ?? (calls[call] = new ArithmeticExpression(function, Value(left), Value(right))),
             BoundCase { Operand: null, Whens.Count: <= MostItems } choice => new CaseExpression(
                 choice.Type.Kind, [.. choice.Whens.Select(when => (Condition(when.Condition), Value(when.Result))), (null, Value(choice.Else ?? BoundConstant.NullOf(choice.Type)))]),
+            BoundCall call when PathOf(call) is var (document, keys) =>
+                new JsonMemberExpression(document, [.. keys.Select(Value)], RowByRow(call)),
+            BoundCast cast when PathOf(cast.Operand) is not null => CastOfMember(cast),
             _ => RowByRow(expression),
         };
     }
+
+    /// <summary>The column and the keys of a <see cref="JsonMemberExpression"/>; null for any other expression.</summary>
+    private (FieldExpression Document, List<BoundExpression> Keys)? PathOf(BoundExpression expression)
+    {
+        List<BoundExpression> keys = [];
+        while (Conditions.Bare(expression) is BoundCall { Function.Definition.Stored: null, Arguments: [var value, var key] } call
+            && call.Function.Name == (keys.Count == 0 ? "->>" : "->") && key.Type.Kind == DatumKind.Text && IsConstant(key))
+        {
+            keys.Insert(0, key);
+            expression = value;
+        }
+
+        BatchExpression? column = keys.Count > 0 && Conditions.Bare(expression) is BoundSlot slot ? slots[slot.Slot] : null;
+        return column is FieldExpression { IsJsonb: true } field ? (field, keys) : null;
+    }
+
+    /// <summary>The member is found for the whole batch, and only the cast runs row by row.</summary>
+    private RowByRowExpression CastOfMember(BoundCast cast) => new(
+        cast.Type.Kind, compile(cast with { Operand = new BoundSlot(0, cast.Operand.Type) }), [(0, Value(cast.Operand))],
+        SessionNeeds.OfNode(cast));
 
     /// <param name="wanted">False: the condition that holds where the expression is false.</param>
     private BatchCondition Test(BoundExpression expression, bool wanted)
@@ -128,7 +145,7 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
             StackGuard.Check();
             ExpressionRewriter.Visit(root ?? BoundConstant.True, part =>
             {
-                isSerial |= IsSerial(part);
+                isSerial |= SessionNeeds.OfNode(part);
                 if (part is BoundSlot slot)
                 {
                     read.Add(slot.Slot);

@@ -16,9 +16,14 @@ internal sealed class FieldExpression(BatchInput table, ColumnDef column) : Batc
 
     public override ColumnForm KeyForm => codec is TextColumn ? ColumnForm.Utf8 : base.KeyForm;
 
+    public bool IsJsonb => codec is JsonbColumn;
+
+    /// <summary>The address of the stored value of each row.</summary>
+    public ReadOnlySpan<long> Addresses(Batch batch) => batch.Field(table, field, missing);
+
     public override BatchColumn Evaluate(Batch batch)
     {
-        ReadOnlySpan<long> fields = batch.Field(table, field, missing);
+        ReadOnlySpan<long> fields = Addresses(batch);
         BatchColumn values = batch.NewColumn(Kind, codec is NumericColumn ? ColumnForm.Decimal : KeyForm);
         bool isDone = codec switch
         {

@@ -26,6 +26,12 @@ internal sealed class BatchQueries(Random random)
         INSERT INTO b SELECT id / 43, k, big, price, free, s, c, day, at, flag, list, tail FROM a WHERE id % 43 = 1 AND id <> 2495 OR id = 2500;
         ALTER TABLE a ADD COLUMN late int;
         ALTER TABLE b ADD COLUMN late int;
+        ALTER TABLE a ADD COLUMN doc jsonb;
+        ALTER TABLE b ADD COLUMN doc jsonb;
+        UPDATE a SET doc = CASE WHEN id % 23 = 0 THEN (ARRAY['[1, {"n": 2}]', '"n"', '{}', 'null'])[id % 4 + 1]::jsonb
+            ELSE jsonb_build_object('n', k, 'p', price, 'e', e'"\n', 'in', jsonb_build_object('s', c, 'l', list, 'n', flag),
+                's', CASE WHEN id = 1111 THEN e'a\tb' ELSE left(s, 9) END) END WHERE id < 2800;
+        UPDATE b SET doc = jsonb_build_object('n', id, 's', tail, 'in', id % 2);
         UPDATE a SET late = id % 4 WHERE id BETWEEN 400 AND 1600;
         UPDATE b SET late = id % 3 WHERE id < 30;
         """;
@@ -45,11 +51,12 @@ internal sealed class BatchQueries(Random random)
 
         string where = Pick("", $" WHERE {Condition(2)}", $" WHERE {Condition(1)} AND {Pick("x.id > 130", "x.id BETWEEN 64 AND 2047", "x.k < 9", Membership())}");
         string keys = string.Join(", ", Enumerable.Range(0, random.Next(1, 3)).Select(_ => Pick(Any(), Any(), "x.id")));
-        return random.Next(6) switch
+        return random.Next(8) switch
         {
             0 => $"SELECT {Pick("x.id,", "DISTINCT")} {Any()}, {Any()} FROM {from}{where}",
-            1 or 3 => $"SELECT {Any()}, {Any()} FROM {from}{where} ORDER BY {Order()}, {Order()}{Pick("", " LIMIT 700", " LIMIT 3", " LIMIT 20 OFFSET 90")}",
+            1 or 3 => $"SELECT {Any()}, {Any()} FROM {from}{where} ORDER BY {Order()}, {Order()}{Limit()}",
             2 => $"SELECT {Aggregate()}, {Aggregate()}, count(*) FROM {from}{where}",
+            6 or 7 => Windows($"{from}{where}"),
             _ => $"SELECT {keys}, {Aggregate()}, {Aggregate()} FROM {from}{where} GROUP BY {keys}",
         };
     }
@@ -77,6 +84,48 @@ internal sealed class BatchQueries(Random random)
 
     private string Order() => Pick("1", "2", Column("s", "tail", "price"), $"{Column("price")}::float8") + Pick("", " DESC", " NULLS LAST", " DESC NULLS FIRST");
 
+    private string Limit() => Pick("", " LIMIT 700", " LIMIT 3", " LIMIT 20 OFFSET 90", " OFFSET 600");
+
+    /// <summary>Window results go to the client, an aggregate, a filter, a sort, a join or another window.</summary>
+    private string Windows(string from)
+    {
+        string key = Column("k", "price", "late", "big");
+        string partition = Pick("", $"PARTITION BY {Column("k", "s", "c", "free")}", $"PARTITION BY {Column("flag")}, {Column("day")}");
+        string window = $"{partition} ORDER BY {key}{Pick("", " DESC", " NULLS FIRST")}";
+        string rows = $"SELECT x.id, {WindowCall(window, hasOneKey: true)} AS u, "
+            + $"{WindowCall(Pick(window, partition, $"{partition} ORDER BY {Key()}, {Key()}"), hasOneKey: false)} AS v FROM {from}";
+        return Pick(
+            rows, rows, $"SELECT count(u), count(DISTINCT v), max(u::text), min(id) FROM ({rows}) w",
+            $"SELECT u, count(v), count(*) FROM ({rows}) w GROUP BY u", $"SELECT * FROM ({rows}) w WHERE u IS NOT NULL AND id % 3 = 0",
+            $"SELECT * FROM ({rows}) w ORDER BY u DESC, v{Limit()}", $"SELECT u, v, b.s FROM ({rows}) w JOIN b ON b.k = w.id % 50",
+            $"SELECT lag(u) OVER (PARTITION BY v ORDER BY id) FROM ({rows}) w");
+    }
+
+    private string WindowCall(string window, bool hasOneKey)
+    {
+        string near = $"ROWS BETWEEN {Pick("3 PRECEDING", "CURRENT ROW", "1 FOLLOWING")} AND {Pick("1", "2", "5")} FOLLOWING";
+        string excluding = near + Pick("", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP", " EXCLUDE TIES");
+        string frame = Pick(
+            "", "", near, "ROWS UNBOUNDED PRECEDING", "ROWS BETWEEN 4 PRECEDING AND 2 PRECEDING",
+            "RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING", hasOneKey ? "RANGE BETWEEN 2 PRECEDING AND 1 FOLLOWING" : "",
+            hasOneKey ? "GROUPS BETWEEN 1 PRECEDING AND 1 FOLLOWING" : "");
+        string sum = $"{Pick("sum", "sum", "avg")}({Pick(Column("price", "k"), Number(1), Integer(1))}){Filter()}";
+        string other = Pick($"count({Pick("*", Any())})", $"min({Column("s", "price", "at")})", $"max({Column("free", "k")})") + Filter();
+        string value = Pick($"first_value({Any()})", $"last_value({Any()})", $"nth_value({Any()}, 2)");
+        string unmergeable = Pick($"sum({Column("price")}::float8)", $"array_agg({Column("c")}){Filter()}");
+        return random.Next(6) switch
+        {
+            0 => $"{Pick("row_number()", "rank()", "dense_rank()", "percent_rank()", "cume_dist()", "ntile(7)")} OVER ({window})",
+            1 => $"{Pick("lag", "lead")}({Pick(Any(), $"{Any()}, {Column("late")}", $"{Column("price")}, 600, 0.5")}) OVER ({window})",
+            2 => $"{Pick(sum, value, unmergeable)} OVER ({window} {excluding})",
+            _ => $"{Pick(sum, sum, other, value)} OVER ({window} {frame})",
+        };
+    }
+
+    private string Member() => Column("doc") + Pick(
+        " ->> 'n'", " ->> 's'", " ->> 'p'", " ->> 'e'", " ->> 'in'", " ->> 'none'", " ->> NULL::text",
+        " -> 'in' ->> 's'", " -> 'in' ->> 'n'");
+
     private string Membership() => Pick("", "NOT ") + Pick(
         $"EXISTS (SELECT FROM a m WHERE m.k = x.k AND m.id {Pick(Comparisons)} x.id - 2900)",
         $"EXISTS (SELECT FROM b m WHERE m.c = x.c AND m.price * 2 > x.price + {random.Next(300)})",
@@ -99,7 +148,9 @@ internal sealed class BatchQueries(Random random)
     private string Key() =>
         Pick(Column("s", "free", "price", "day", "k"), $"reverse({Column("s")})") + Pick("", " DESC", " NULLS LAST", " DESC NULLS FIRST");
 
-    private string Any() => Pick(Integer(1), Number(1), Column("s", "c", "day", "at", "flag", "list", "tail"), $"upper({Column("s")})");
+    private string Any() => Pick(
+        Integer(1), Number(1), Column("s", "c", "day", "at", "flag", "list", "tail"),
+        Pick($"upper({Column("s")})", $"({Member()})", $"({Column("doc")} ->> 'n')::int"));
 
     private string Integer(int depth) => depth == 0 || random.Next(2) == 0
         ? Column("k", "k", "big", "late")
@@ -125,6 +176,6 @@ internal sealed class BatchQueries(Random random)
             5 => $"{Column("k", "big", "price")} {Pick("", "NOT ")}IN (1, 2, {Pick("NULL", "13", "7.00")})",
             6 => $"{Column("c", "s")} {Pick("", "NOT ")}IN ('x', 'ab', 'я')",
             7 => $"{Column("k", "s", "free", "late", "list")} IS {Pick("", "NOT ")}NULL",
-            _ => Pick(Column("flag"), $"length({Column("s")}) > 3"),
+            _ => Pick(Column("flag"), $"length({Column("s")}) > 3", $"{Member()} {Pick("=", "<", "LIKE")} {Pick("'ab'", "'7'", "'x%'")}"),
         };
 }
