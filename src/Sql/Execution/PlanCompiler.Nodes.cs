@@ -183,7 +183,9 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Project(ProjectNode project)
     {
         CompiledNode input = Node(project.Input);
+        scope.SharesConstants = project.Outputs.Any(output => StatementConstant.HasTextQuery(output.Expression));
         Evaluator[] outputs = scope.Outputs = Expressions(project.Outputs.Select(output => output.Expression));
+        scope.SharesConstants = false;
         return context => new ProjectSource(input.Open(context), outputs, context);
     }
 

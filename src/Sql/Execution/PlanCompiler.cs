@@ -16,7 +16,7 @@ internal sealed partial class PlanCompiler
 
         public bool IsVolatile { get; set; }
 
-        /// <summary>True in the filter of a scan, outside of any <see cref="StatementConstant"/>.</summary>
+        /// <summary>True in a scan's filter and in a projection with a tsquery, outside of any <see cref="StatementConstant"/>.</summary>
         public bool SharesConstants { get; set; }
 
         /// <inheritdoc cref="CompiledNode.Outputs"/>

@@ -184,17 +184,14 @@ internal static class TextFunctions
     /// <summary>The units in the other order; those of a character above U+FFFF keep theirs.</summary>
     private static string Reverse(string text) => string.Create(text.Length, text, static (target, source) =>
     {
-        for (int i = 0, to = target.Length; i < source.Length; i++)
+        source.CopyTo(target);
+        target.Reverse();
+        for (int i = target.IndexOfAnyInRange('\uDC00', '\uDFFF'); i >= 0 && i + 1 < target.Length; i++)
         {
-            RunningStatement.ThrowIfCancelled(i);
-            if (i + 1 < source.Length && char.IsSurrogatePair(source[i], source[i + 1]))
+            if (char.IsSurrogatePair(target[i + 1], target[i]))
             {
-                target[--to] = source[i + 1];
-                target[--to] = source[i++];
-            }
-            else
-            {
-                target[--to] = source[i];
+                (target[i], target[i + 1]) = (target[i + 1], target[i]);
+                i++;
             }
         }
     });

@@ -10,7 +10,7 @@ internal sealed class QueryMatch(Func<QueryTerm, IEnumerable<int>?> positionsOf)
     private static readonly Ends Nowhere = new([], IsInverted: false, Width: 0);
 
     /// <summary>The operator <c>@@</c>.</summary>
-    public static bool Holds(TsVector vector, TsQuery query) => query.Root is { } root && new QueryMatch(term => PositionsIn(vector, term)).Holds(root);
+    public static bool Holds(TsVector vector, TsQuery query) => query.Root is { } root && Holds(vector, root);
 
     public bool Holds(QueryNode node)
     {
@@ -23,6 +23,41 @@ internal sealed class QueryMatch(Func<QueryTerm, IEnumerable<int>?> positionsOf)
             QueryOperation { Kind: QueryOperator.Or } either => Holds(either.Left!) || Holds(either.Right),
             _ => EndsOf(node) is { IsEmpty: false },
         };
+    }
+
+    /// <summary>Only a phrase needs positions, so the other operators are decided without collecting them.</summary>
+    private static bool Holds(TsVector vector, QueryNode node)
+    {
+        if (node is QueryTerm term)
+        {
+            return Occurs(vector, term);
+        }
+
+        Enter();
+        var operation = (QueryOperation)node;
+        return operation.Kind switch
+        {
+            QueryOperator.Not => !Holds(vector, operation.Right),
+            QueryOperator.And => Holds(vector, operation.Left!) && Holds(vector, operation.Right),
+            QueryOperator.Or => Holds(vector, operation.Left!) || Holds(vector, operation.Right),
+            _ => MatchesPhrase(vector, operation),
+        };
+    }
+
+    private static bool MatchesPhrase(TsVector vector, QueryOperation phrase) =>
+        new QueryMatch(term => PositionsIn(vector, term)).Holds(phrase);
+
+    private static bool Occurs(TsVector vector, QueryTerm term)
+    {
+        foreach (Lexeme lexeme in vector.Find(term))
+        {
+            if (term.Weights == 0 || lexeme.Occurrences.Length == 0 || Array.Exists(lexeme.Occurrences, term.Takes))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static IEnumerable<int>? PositionsIn(TsVector vector, QueryTerm term)

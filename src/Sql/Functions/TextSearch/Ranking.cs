@@ -61,25 +61,34 @@ internal sealed class Ranking(TsVector vector, TsQuery query, float[] weights)
 
     private IEnumerable<Occurrence[]> OccurrencesOf(QueryTerm term) => vector.Find(term).Select(lexeme => lexeme.Occurrences.Length > 0 ? lexeme.Occurrences : Stripped);
 
-    /// <summary>The n-th occurrence of a lexeme counts 1/n², but its worthiest one in full.</summary>
     private float Frequency(QueryTerm[] terms)
     {
         float rank = 0;
-        foreach (Occurrence[] occurrences in terms.SelectMany(OccurrencesOf))
+        int steps = 0;
+        foreach (QueryTerm term in terms)
         {
-            RunningStatement.ThrowIfCancelled();
-            float best = -1, shareOfBest = 0, all = 0;
-            for (int i = 0; i < occurrences.Length; i++)
+            foreach (Lexeme lexeme in vector.Find(term))
             {
-                float worth = weights[occurrences[i].Weight], share = worth / ((i + 1) * (i + 1));
-                all += share;
-                (best, shareOfBest) = worth > best ? (worth, share) : (best, shareOfBest);
+                RunningStatement.ThrowIfCancelled(++steps);
+                rank = (float)(rank + (Worth(lexeme.Occurrences.Length > 0 ? lexeme.Occurrences : Stripped) / SumOfSquares));
             }
-
-            rank = (float)(rank + ((best + all - shareOfBest) / SumOfSquares));
         }
 
         return rank / terms.Length;
+    }
+
+    /// <summary>The n-th occurrence of a lexeme counts 1/n², but its worthiest one in full.</summary>
+    private float Worth(Occurrence[] occurrences)
+    {
+        float best = -1, shareOfBest = 0, all = 0;
+        for (int i = 0; i < occurrences.Length; i++)
+        {
+            float worth = weights[occurrences[i].Weight], share = worth / ((i + 1) * (i + 1));
+            all += share;
+            (best, shareOfBest) = worth > best ? (worth, share) : (best, shareOfBest);
+        }
+
+        return best + all - shareOfBest;
     }
 
     /// <summary>Each pair of occurrences of two terms is a chance to be relevant; the rank is that of at least one.</summary>

@@ -100,7 +100,7 @@ internal sealed class TsVector : CustomValue
     /// <summary>The lexemes that a term of a query names, whatever their weights.</summary>
     public ArraySegment<Lexeme> Find(QueryTerm term)
     {
-        int found = Array.BinarySearch(Lexemes, new Lexeme(term.Text, []), ByText);
+        int found = Lexemes.AsSpan().BinarySearch(new Sought(term.Text));
         int first = found < 0 ? ~found : found, end = first;
         while (end < Lexemes.Length && term.Names(Lexemes[end].Text))
         {
@@ -138,5 +138,10 @@ internal sealed class TsVector : CustomValue
         {
             throw new DbException(SqlStates.ProgramLimitExceeded, $"string is too long for tsvector (max {MostBytes} bytes)");
         }
+    }
+
+    private readonly struct Sought(string text) : IComparable<Lexeme>
+    {
+        public int CompareTo(Lexeme? other) => DatumComparer.CompareText(text, other!.Text);
     }
 }
