@@ -183,7 +183,9 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Project(ProjectNode project)
     {
         CompiledNode input = Node(project.Input);
+        scope.SharesConstants = project.Outputs.Any(output => StatementConstant.HasTextQuery(output.Expression));
         Evaluator[] outputs = scope.Outputs = Expressions(project.Outputs.Select(output => output.Expression));
+        scope.SharesConstants = false;
         return context => new ProjectSource(input.Open(context), outputs, context);
     }
 
@@ -269,22 +271,8 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> Window(WindowNode window)
     {
         CompiledNode input = Node(window.Input);
-        SqlType? key = window.OrderBy.Count == 1 ? window.OrderBy[0].Expression.Type : null;
-        var shape = new WindowShape(
-            Expressions(window.PartitionBy), SortKeys(window.OrderBy),
-            [.. window.Calls.Select(call => WindowCallOf(call, key))]);
+        WindowShape shape = WindowShape.Of(window, Expression);
         return context => new WindowSource(shape, input.Open(context), context);
-    }
-
-    private WindowCallShape WindowCallOf(WindowCall call, SqlType? key)
-    {
-        SqlType? distance = (call.Frame.Start.Offset ?? call.Frame.End.Offset)?.Type;
-        bool byValue = call.Frame.Mode == FrameMode.Range && distance is not null && key is not null;
-        var frame = new FrameShape(
-            call.Frame.Mode, call.Frame.Start.Kind, Optional(call.Frame.Start.Offset), call.Frame.End.Kind, Optional(call.Frame.End.Offset), call.Frame.Exclusion,
-            call.Frame.RangeAdd ?? (byValue ? OperatorTable.TryResolve("+", key!, distance!) : null),
-            call.Frame.RangeSubtract ?? (byValue ? OperatorTable.TryResolve("-", key!, distance!) : null));
-        return new WindowCallShape(call.Function, call.Aggregate, Expressions(call.Arguments), Optional(call.Filter), frame);
     }
 
     private Func<ExecutionContext, RowSource> HashJoin(HashJoinNode join)
@@ -340,7 +328,7 @@ internal sealed partial class PlanCompiler
     {
         CompiledNode left = Node(operation.Left);
         CompiledNode right = Node(operation.Right);
-        return context => new SetOperationSource(operation.Kind, operation.All, left.Open(context), right.Open(context), right.IsFixed, context);
+        return context => SetOperationSource.Open(operation, left, right, context);
     }
 
     private CommonTableShape DefineTable(CommonTable table)
@@ -359,7 +347,7 @@ internal sealed partial class PlanCompiler
             var dependent = new List<CommonTableRows>();
             foreach (CommonTableShape table in tables)
             {
-                var rows = new CommonTableRows(table.Plan!.Open(context), context, table.IsStreamed);
+                var rows = new CommonTableRows(table.Plan!.Open(context), table.Plan.Width, context, table.IsStreamed);
                 context.States[table.State] = rows;
                 if (!table.Plan.IsFixed)
                 {

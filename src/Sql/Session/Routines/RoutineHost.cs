@@ -21,6 +21,7 @@ internal sealed class RoutineHost(
     SessionPlans plans, StatementRunner runner, Portals portals, TransactionUndo undo, TransactionControl control,
     Lazy<SessionCommands> commands, RoundWatch? watch) : IRoutineSession
 {
+    private StatementMemory? variables;
     private int subtransactions;
 
     public EvaluationContext Evaluation => evaluation;
@@ -35,7 +36,7 @@ internal sealed class RoutineHost(
         return portals.Contains(name);
     }
 
-    public IDisposable Enter(StoredFunction function, bool asksRight)
+    public bool Admit(StoredFunction function, bool asksRight)
     {
         if (asksRight)
         {
@@ -43,7 +44,12 @@ internal sealed class RoutineHost(
         }
 
         watch?.Start();
-        StatementMemory variables = evaluation.Feature<RoutineCalls>().Memory;
+        return function.Settings.Count == 0 && ownerRights.DefinerOf(function) == settings.Identity!.Definer && !transaction.HasDdl;
+    }
+
+    public IDisposable Enter(StoredFunction function)
+    {
+        variables ??= evaluation.Feature<RoutineCalls>().Memory;
         bool hasSpread = engine.Options.Shards?.HasSpread == true || transaction.Elsewhere is not null;
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);
         try
@@ -118,6 +124,28 @@ internal sealed class RoutineHost(
         }
     }
 
+    /// <summary>Copies the rows of FETCH, because a body may close the cursor while it reads them. Throws 53200.</summary>
+    private UtilityResult InMemory(UtilityResult fetched)
+    {
+        var account = new MemoryAccount(frame.Memory);
+        var rows = new List<Datum[]>();
+        try
+        {
+            foreach (Datum[] row in fetched.Rows)
+            {
+                evaluation.ThrowIfCancelled();
+                account.Charge(StatementMemory.SizeOf(row));
+                rows.Add(row);
+            }
+
+            return fetched with { Rows = rows };
+        }
+        finally
+        {
+            account.ReleaseAll();
+        }
+    }
+
     private async ValueTask<bool> EndInsideAsync(bool commits, bool chains)
     {
         TransactionCharacteristics modes = transaction.Modes;
@@ -164,6 +192,8 @@ internal sealed class RoutineHost(
                 return UtilityResult.Of(
                     await commands.Value.Cursors.DeclareAsync(
                         declare, planned.Variables!.Source, [], parameters, planned).ConfigureAwait(false));
+            case FetchStatement fetch:
+                return InMemory(commands.Value.Cursors.Fetch(fetch));
             case CreateTableStatement { AsQuery: { } query } create:
                 return UtilityResult.Of(
                     await commands.Value.Ddl.Tables.CreateAsAsync(create, query, planned.Variables, parameters).ConfigureAwait(false));
