@@ -47,11 +47,20 @@ internal sealed class BankClients : IAsyncDisposable
 
     /// <summary>Makes the tables and begins: writers, and one who counts all the time.</summary>
     /// <param name="instances">Those that clients may connect to now.</param>
-    public static async Task<BankClients> StartAsync(Func<InstanceProcess[]> instances, int writers, int accounts)
+    /// <param name="isPartitioned">Gives the ledger the partitions ledger_0 and ledger_1.</param>
+    public static async Task<BankClients> StartAsync(
+        Func<InstanceProcess[]> instances, int writers, int accounts, bool isPartitioned = false)
     {
         InstanceProcess first = instances()[0];
         await first.ScalarAsync("CREATE TABLE account (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
-        await first.ScalarAsync("CREATE TABLE ledger (id BIGINT PRIMARY KEY, source BIGINT NOT NULL, target BIGINT NOT NULL, amount BIGINT NOT NULL)");
+        await first.ScalarAsync(
+            "CREATE TABLE ledger (id BIGINT PRIMARY KEY, source BIGINT NOT NULL, target BIGINT NOT NULL, amount BIGINT NOT NULL)"
+            + (isPartitioned ? " PARTITION BY HASH (id)" : ""));
+        for (int i = 0; i < 2 && isPartitioned; i++)
+        {
+            await first.ScalarAsync($"CREATE TABLE ledger_{i} PARTITION OF ledger FOR VALUES WITH (MODULUS 2, REMAINDER {i})");
+        }
+
         await first.ScalarAsync($"INSERT INTO account SELECT id, {FirstBalance} FROM generate_series(1, {accounts}) AS g(id)");
         var bank = new BankClients(instances, accounts);
         for (int writer = 0; writer < writers; writer++)

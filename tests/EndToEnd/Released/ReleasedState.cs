@@ -16,6 +16,9 @@ internal static class ReleasedState
     /// <summary>A backup and the archive of a sharded cluster of 114953f, in <c>backups</c> and <c>archive</c>.</summary>
     public const string ShardedBackup = "sharded-backup";
 
+    /// <summary>The directory of an instance of 114953f with partitioned tables, <c>i1</c>, and its backup in <c>shelf</c>.</summary>
+    public const string Partitioned = "partitioned";
+
     /// <summary>What instances of the cluster are known by to each other: they cannot all be moved at once. Below those that <see cref="Ports"/> gives.</summary>
     public static readonly int[] ClusterPorts = [11_871, 11_872, 11_873];
 

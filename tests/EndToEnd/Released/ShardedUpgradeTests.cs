@@ -10,13 +10,16 @@ namespace Picodata.EndToEnd.Released;
 public sealed class ShardedUpgradeTests
 {
     [Theory]
-    [InlineData("i1", "i2")]
-    [InlineData("i2", "i1")]
-    public async Task It_serves_and_makes_backups_during_a_rolling_upgrade(string first, string second)
+    [InlineData("i1", "i2", false)]
+    [InlineData("i2", "i1", false)]
+    [InlineData("i1", "i2", true)]
+    [InlineData("i2", "i1", true)]
+    public async Task It_serves_and_makes_backups_during_a_rolling_upgrade(string first, string second, bool isPartitioned)
     {
         await using var cluster = new ArchivedCluster();
         await cluster.StartAsync(server: await ReleasedBuild.RequireAsync(ReleasedBuild.Second));
-        await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 4, accounts: 200);
+        await using BankClients bank = await BankClients.StartAsync(
+            () => [.. cluster.Processes.Running], writers: 4, accounts: 200, isPartitioned);
         await cluster.Home.ScalarAsync("CREATE TABLE locked (id int PRIMARY KEY); INSERT INTO locked SELECT generate_series(1, 40)");
         await cluster.Home.ScalarAsync("CREATE TABLE numbered (id bigint GENERATED ALWAYS AS IDENTITY (CACHE 10) PRIMARY KEY)");
         await cluster.Home.ScalarAsync("INSERT INTO numbered SELECT FROM generate_series(1, 40)");
@@ -29,6 +32,11 @@ public sealed class ShardedUpgradeTests
 
         await UpgradeAsync(second);
         await cluster.Processes.UntilAsync("the owner has the maps, and runs direct statements", () => InsertNumbersAsync(cluster));
+        if (isPartitioned)
+        {
+            await PartitionedStateTests.UntilMovedAsync(cluster.Home, partitions: 2);
+        }
+
         await cluster.Home.ScalarAsync("BACKUP INCREMENTAL");
         await bank.GoOnAsync(50);
         await bank.CloseAsync(cluster.Home);

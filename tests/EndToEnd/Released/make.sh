@@ -3,4 +3,5 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 dotnet build tests/EndToEnd -c Release -v quiet --nologo
-exec tests/EndToEnd/bin/Release/net10.0/Picodata.EndToEnd -noColor -explicit only -parallel none -class '*ReleasedStateMaker' -class '*ShardedUpgradeTests'
+exec tests/EndToEnd/bin/Release/net10.0/Picodata.EndToEnd -noColor -explicit only -parallel none -class '*ReleasedStateMaker' -class '*ShardedUpgradeTests' \
+  -class '*PartitionedStateTests'
