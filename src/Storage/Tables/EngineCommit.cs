@@ -159,122 +159,16 @@ internal sealed unsafe partial class Engine
     private void ApplyPut(Space space, nint row)
     {
         RowArena.SetBirth(row, epochs.WriteEpoch);
-        applying.Add(space, PutInTrees(space, row), row);
+        applying.Add(space, SpaceRows.Put(space, row), row);
     }
 
     private void ApplyDelete(Space space, nint tombstone)
     {
-        nint old = RemoveFromTrees(space, RowArena.Data(tombstone));
+        nint old = SpaceRows.Remove(space, RowArena.Data(tombstone));
         if (old != 0)
         {
             applying.Add(space, old, row: 0);
         }
-    }
-
-    /// <summary>
-    /// Puts a row into all trees of a space; returns the row with its primary key that it replaced, or 0. When a unique key turns out to be taken, which
-    /// checks and locks forbid, nothing is changed and the exception undoes the commit.
-    /// </summary>
-    private static nint PutInTrees(Space space, nint row)
-    {
-        RowTree primary = space.Writable();
-        nint old = primary.Replace(row);
-        if (old == 0)
-        {
-            primary.Insert(row);
-        }
-        else
-        {
-            space.State.RowBytes -= RowArena.BlockSize(RowArena.Length(old));
-        }
-
-        space.State.Add(row);
-        space.State.Writes++;
-        SpaceIndex[] indexes = space.Indexes;
-        for (int i = 1; i < indexes.Length; i++)
-        {
-            if (indexes[i].Tree is { } tree && !TryPutInSecondary(tree, old, row))
-            {
-                TakeOut(space, i, old, row);
-                throw new InvalidOperationException($"a unique key of \"{space.Def.Name}\" that was checked and locked is taken");
-            }
-        }
-
-        return old;
-    }
-
-    /// <summary>False when the key is taken; the tree is as it was then.</summary>
-    private static bool TryPutInSecondary(RowTree tree, nint old, nint row)
-    {
-        if (old != 0)
-        {
-            if (tree.Key.CompareRows(RowArena.Data(old), RowArena.Data(row), tree.Key.Count) == 0)
-            {
-                tree.Replace(row);
-                return true;
-            }
-
-            tree.Remove(RowArena.Data(old));
-        }
-
-        if (tree.Insert(row) == 0)
-        {
-            return true;
-        }
-
-        if (old != 0)
-        {
-            tree.Insert(old);
-        }
-
-        return false;
-    }
-
-    /// <summary>Undoes a put that came to its <paramref name="until"/>th index and no further.</summary>
-    private static void TakeOut(Space space, int until, nint old, nint row)
-    {
-        for (int i = 0; i < until; i++)
-        {
-            if (space.Indexes[i].Tree is not { } tree)
-            {
-                continue;
-            }
-
-            if (old != 0 && (i == 0 || tree.Key.CompareRows(RowArena.Data(old), RowArena.Data(row), tree.Key.Count) == 0))
-            {
-                tree.Replace(old);
-                continue;
-            }
-
-            tree.Remove(RowArena.Data(row));
-            if (old != 0)
-            {
-                tree.Insert(old);
-            }
-        }
-
-        space.State.RowBytes -= RowArena.BlockSize(RowArena.Length(row));
-        space.State.RowBytes += old != 0 ? RowArena.BlockSize(RowArena.Length(old)) : 0;
-    }
-
-    /// <summary>Takes the row with this primary key (a row or a tombstone) out of all trees; returns it, or 0.</summary>
-    private static nint RemoveFromTrees(Space space, byte* keyRow)
-    {
-        nint old = space.Writable().Remove(keyRow);
-        if (old == 0)
-        {
-            return 0;
-        }
-
-        space.State.Writes++;
-        space.State.RowBytes -= RowArena.BlockSize(RowArena.Length(old));
-        SpaceIndex[] indexes = space.Indexes;
-        for (int i = 1; i < indexes.Length; i++)
-        {
-            indexes[i].Tree?.Remove(RowArena.Data(old));
-        }
-
-        return old;
     }
 
     private void ApplySchema(SchemaStep change)
@@ -329,7 +223,7 @@ internal sealed unsafe partial class Engine
 
                     break;
                 case CommitUndo.StepKind.Delete:
-                    PutInTrees(step.Space!, step.Old);
+                    SpaceRows.Put(step.Space!, step.Old);
                     break;
                 default:
                     TakeBack(step.Change!);
@@ -351,11 +245,11 @@ internal sealed unsafe partial class Engine
     {
         if (step.Old != 0)
         {
-            PutInTrees(step.Space!, step.Old);
+            SpaceRows.Put(step.Space!, step.Old);
         }
         else
         {
-            RemoveFromTrees(step.Space!, RowArena.Data(step.New));
+            SpaceRows.Remove(step.Space!, RowArena.Data(step.New));
         }
     }
 

@@ -159,7 +159,7 @@ internal sealed unsafe partial class Engine
             throw new RowApplyException($"a new primary key for an INSERT into table {spaceId} (\"{space.Def.Name}\")", "a row with that key");
         }
 
-        nint old = PutInTrees(space, row);
+        nint old = SpaceRows.Put(space, row);
         if (old != 0)
         {
             epochs.RetireRow(old);
@@ -180,7 +180,7 @@ internal sealed unsafe partial class Engine
             return;
         }
 
-        RemoveFromTrees(space, RowArena.Data(old));
+        SpaceRows.Remove(space, RowArena.Data(old));
         if (row.SpaceId is SystemSpaces.Space or SystemSpaces.Index)
         {
             RecoverSchema(row.SpaceId, RowArena.Span(old), isDelete: true);
