@@ -4,30 +4,17 @@ namespace Picodata.Storage.Files;
 public static class RowEncoder
 {
     /// <summary>INSERT or REPLACE, whichever the header says.</summary>
-    public static void WriteTuple(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> tuple)
-    {
-        header.Write(writer);
-        WriteSpace(writer, 2, spaceId);
-        writer.WriteByte(0x21);
-        writer.WriteRaw(tuple);
-    }
+    public static void WriteTuple(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> tuple) =>
+        WriteStart(writer, header, 2, spaceId, 0x21, tuple);
 
     /// <summary>DELETE by primary key.</summary>
-    public static void WriteDelete(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> key)
-    {
-        header.Write(writer);
-        WriteSpace(writer, 2, spaceId);
-        writer.WriteByte(0x20);
-        writer.WriteRaw(key);
-    }
+    public static void WriteDelete(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> key) =>
+        WriteStart(writer, header, 2, spaceId, 0x20, key);
 
     /// <summary>UPDATE by primary key; operations count fields from 0.</summary>
     public static void WriteUpdate(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> key, ReadOnlySpan<byte> operations)
     {
-        header.Write(writer);
-        WriteSpace(writer, 3, spaceId);
-        writer.WriteByte(0x20);
-        writer.WriteRaw(key);
+        WriteStart(writer, header, 3, spaceId, 0x20, key);
         writer.WriteByte(0x21);
         writer.WriteRaw(operations);
     }
@@ -35,10 +22,7 @@ public static class RowEncoder
     /// <summary>UPSERT; operations count fields from 0.</summary>
     public static void WriteUpsert(MsgPackWriter writer, in RowHeader header, uint spaceId, ReadOnlySpan<byte> tuple, ReadOnlySpan<byte> operations)
     {
-        header.Write(writer);
-        WriteSpace(writer, 3, spaceId);
-        writer.WriteByte(0x28);
-        writer.WriteRaw(operations);
+        WriteStart(writer, header, 3, spaceId, 0x28, operations);
         writer.WriteByte(0x21);
         writer.WriteRaw(tuple);
     }
@@ -67,10 +51,19 @@ public static class RowEncoder
         writer.WriteRaw(tuple);
     }
 
-    private static void WriteSpace(MsgPackWriter writer, int pairs, uint spaceId)
+    /// <summary>Writes the header, the head of a body of so many pairs, the space id, and one more pair.</summary>
+    private static void WriteStart(MsgPackWriter writer, in RowHeader header, int pairs, uint spaceId, byte key, ReadOnlySpan<byte> value)
     {
-        writer.WriteByte((byte)(0x80 | pairs));
-        writer.WriteByte(0x10);
-        writer.WriteUInt64(spaceId);
+        const int mostBodyBytes = 8;
+        Span<byte> target = writer.GetSpan(RowHeader.MostBytes + mostBodyBytes + value.Length);
+        int length = header.Write(target);
+        var body = new MsgPackCursor(target[length..]);
+        body.WriteByte((byte)(0x80 | pairs));
+        body.WriteByte(0x10);
+        body.WriteUInt64(spaceId);
+        body.WriteByte(key);
+        length += body.Length;
+        value.CopyTo(target[length..]);
+        writer.Advance(length + value.Length);
     }
 }

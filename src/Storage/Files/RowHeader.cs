@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Picodata.Storage.Files;
 
 /// <summary>Request types that occur in files.</summary>
@@ -37,6 +39,9 @@ public enum RequestType : uint
 public readonly record struct RowHeader(
     RequestType Type, int ReplicaId, int GroupId, long Lsn, double Timestamp, long TransactionId, bool IsLast)
 {
+    /// <summary>The head of the map, and seven keys with values of at most 9 bytes.</summary>
+    internal const int MostBytes = 1 + (7 * 10);
+
     /// <summary>The header of a transaction's only row.</summary>
     public static RowHeader Single(RequestType type, int replicaId, long lsn, double timestamp) =>
         new(type, replicaId, 0, lsn, timestamp, lsn, true);
@@ -44,29 +49,33 @@ public readonly record struct RowHeader(
     /// <summary>True when TSN and FLAGS are written.</summary>
     public bool IsOfMany => TransactionId != Lsn || !IsLast;
 
-    public void Write(MsgPackWriter writer)
+    public void Write(MsgPackWriter writer) => writer.Advance(Write(writer.GetSpan(MostBytes)));
+
+    /// <summary>Writes the header into at least <see cref="MostBytes"/> bytes, and returns its length.</summary>
+    internal int Write(Span<byte> target)
     {
-        int head = writer.Length;
+        var cursor = new MsgPackCursor(target);
         int keys = 1;
-        writer.WriteByte(0x80);
-        WritePair(writer, 0x00, (uint)Type);
-        keys += WriteNonZero(writer, 0x02, (ulong)ReplicaId);
-        keys += WriteNonZero(writer, 0x07, (ulong)GroupId);
-        keys += WriteNonZero(writer, 0x03, (ulong)Lsn);
+        cursor.WriteByte(0x80);
+        WritePair(ref cursor, 0x00, (uint)Type);
+        keys += WriteNonZero(ref cursor, 0x02, (ulong)ReplicaId);
+        keys += WriteNonZero(ref cursor, 0x07, (ulong)GroupId);
+        keys += WriteNonZero(ref cursor, 0x03, (ulong)Lsn);
         if (Timestamp != 0)
         {
-            writer.WriteByte(0x04);
-            writer.WriteDouble(Timestamp);
+            cursor.WriteByte(0x04);
+            cursor.WriteDouble(Timestamp);
             keys++;
         }
 
         if (IsOfMany)
         {
-            WritePair(writer, 0x08, unchecked((ulong)(Lsn - TransactionId)));
-            keys += 1 + WriteNonZero(writer, 0x09, IsLast ? 1u : 0u);
+            WritePair(ref cursor, 0x08, unchecked((ulong)(Lsn - TransactionId)));
+            keys += 1 + WriteNonZero(ref cursor, 0x09, IsLast ? 1u : 0u);
         }
 
-        writer.Written(head, 1)[0] = (byte)(0x80 | keys);
+        target[0] = (byte)(0x80 | keys);
+        return cursor.Length;
     }
 
     /// <summary>Reads a header and leaves the reader behind it; false with the reason in <paramref name="problem"/>.</summary>
@@ -105,20 +114,22 @@ public readonly record struct RowHeader(
         _ => $"a {kind.ToString().ToLowerInvariant()}",
     };
 
-    private static void WritePair(MsgPackWriter writer, byte key, ulong value)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void WritePair(ref MsgPackCursor cursor, byte key, ulong value)
     {
-        writer.WriteByte(key);
-        writer.WriteUInt64(value);
+        cursor.WriteByte(key);
+        cursor.WriteUInt64(value);
     }
 
-    private static int WriteNonZero(MsgPackWriter writer, byte key, ulong value)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int WriteNonZero(ref MsgPackCursor cursor, byte key, ulong value)
     {
         if (value == 0)
         {
             return 0;
         }
 
-        WritePair(writer, key, value);
+        WritePair(ref cursor, key, value);
         return 1;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.Intrinsics.X86;
 using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
@@ -9,6 +10,9 @@ namespace Picodata.Storage;
 /// <param name="key">A buffer for the key of a deleted row, which is valid until the next row.</param>
 internal unsafe ref struct LoggedRows(CommitUndo undo, MsgPackWriter key)
 {
+    /// <summary>The rows of a large commit are not in the processor's cache, so they are prefetched so many steps ahead.</summary>
+    private const int StepsAhead = 16;
+
     private int next;
 
     public LoggedRow Current { get; private set; }
@@ -19,6 +23,14 @@ internal unsafe ref struct LoggedRows(CommitUndo undo, MsgPackWriter key)
     {
         while (next < undo.Count)
         {
+            if (Sse.IsSupported && next + StepsAhead < undo.Count)
+            {
+                CommitUndo.Step later = undo[next + StepsAhead];
+                byte* row = (byte*)(later.New == 0 ? later.Old : later.New);
+                Sse.Prefetch0(row);
+                Sse.Prefetch0(row + 64);
+            }
+
             CommitUndo.Step step = undo[next++];
             if (step.Kind == CommitUndo.StepKind.Schema || step.Space is not { Def.IsTemporary: false } space)
             {

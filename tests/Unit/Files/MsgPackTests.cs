@@ -8,6 +8,22 @@ namespace Picodata.Unit.Files;
 
 public class MsgPackTests
 {
+    [Fact]
+    public void The_cursor_writes_numbers_as_the_writer_does()
+    {
+        byte[] target = new byte[18];
+        foreach (ulong value in Enumerable.Range(0, 64).SelectMany(bit => (ulong[])[(1UL << bit) - 1, 1UL << bit]).Append(ulong.MaxValue))
+        {
+            var writer = new MsgPackWriter();
+            writer.WriteUInt64(value);
+            writer.WriteDouble(value);
+            var cursor = new MsgPackCursor(target);
+            cursor.WriteUInt64(value);
+            cursor.WriteDouble(value);
+            Assert.Equal(writer.ToArray(), target[..cursor.Length]);
+        }
+    }
+
     [Theory]
     [InlineData(0L, "00")]
     [InlineData(127L, "7f")]
