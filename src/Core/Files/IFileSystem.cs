@@ -93,6 +93,14 @@ public interface IFile : IDisposable
 
     void Truncate(long length);
 
+    /// <summary>
+    /// Starts to write a range to the device, so that a later <see cref="Sync"/> takes less time. It makes nothing durable, and leaves
+    /// errors to that sync. Does nothing where unsupported.
+    /// </summary>
+    void StartWriteback(long offset, long length)
+    {
+    }
+
     /// <summary>Makes all written bytes and the length durable (F1).</summary>
     void Sync();
 }

@@ -9,6 +9,7 @@ internal static partial class Posix
     public const int ReadOnly = 0, ReadWrite = 2, Create = 0x40, CreateNew = Create | 0x80, CloseOnExec = 0x80000;
     public const int LockExclusive = 2, LockNonBlocking = 4;
     public const int KeepSize = 1;
+    public const uint StartWrite = 2;
     public const int Hangup = 1;
     public const int AtCurrentDirectory = -100, FollowLink = 0x400;
     public const uint StatxInode = 0x100, StatxBirth = 0x800;
@@ -52,6 +53,9 @@ internal static partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fdatasync(int descriptor);
+
+    [LibraryImport("libc")]
+    public static partial int sync_file_range(int descriptor, long offset, long length, uint flags);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int flock(int descriptor, int operation);

@@ -81,6 +81,9 @@ internal sealed class PosixFile(string path, int descriptor, Func<long, long>? k
         ownedTo = Math.Min(ownedTo, length);
     }
 
+    /// <remarks>Without its flags for waiting, the call does not clear a write error: the next fdatasync still reports it.</remarks>
+    public void StartWriteback(long offset, long length) => _ = Posix.sync_file_range(Descriptor, offset, length, Posix.StartWrite);
+
     /// <remarks>fdatasync also writes the length when it changed; only times are left out.</remarks>
     public void Sync()
     {

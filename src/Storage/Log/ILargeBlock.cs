@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Storage.Log;
@@ -9,8 +8,8 @@ internal interface ILargeBlock
     /// <summary>The bytes of the block with its header.</summary>
     long Length { get; }
 
-    /// <summary>Writes the block from its first byte to its last, so that an interrupted write leaves a beginning of it.</summary>
-    void WriteTo(IFile file, long position);
+    /// <summary>Passes the block on in pieces, from its first byte to its last. A piece is valid only during the call.</summary>
+    void WriteTo(Action<ReadOnlySpan<byte>> write);
 
     /// <summary>The encoded rows that the replicaset shares, as <see cref="SharedRows"/> gives them. The caller may keep them.</summary>
     /// <param name="readers">Is offered the copy, if that is the whole block.</param>

@@ -19,6 +19,9 @@ internal sealed class LogSegment : IDisposable
 {
     private const long ReservationStep = 1 << 20;
 
+    /// <summary>Writeback starts at multiples of this, so that the next write never waits for a page that the device has.</summary>
+    private const long WritebackStep = 2 << 20;
+
     private readonly IFile file;
     private long reservedTo;
     private bool reserves = true;
@@ -75,11 +78,25 @@ internal sealed class LogSegment : IDisposable
         Complete(block.Length, written);
     }
 
-    /// <summary>The same for a block that comes in pieces.</summary>
+    /// <summary>
+    /// The same for a block that comes in pieces. They are written in order, so an interrupted write leaves a beginning of the block. The
+    /// device writes them while the next ones are encoded.
+    /// </summary>
     public void Append(ILargeBlock block, Action written)
     {
         Reserve(block.Length);
-        block.WriteTo(file, Position);
+        long end = Position, started = Position;
+        block.WriteTo(piece =>
+        {
+            file.Write(end, piece);
+            end += piece.Length;
+            long whole = end / WritebackStep * WritebackStep;
+            if (Syncs && whole > started)
+            {
+                file.StartWriteback(started, whole - started);
+                started = whole;
+            }
+        });
         Complete(block.Length, written);
     }
 

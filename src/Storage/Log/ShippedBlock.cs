@@ -11,12 +11,12 @@ internal sealed class ShippedBlock(ReadOnlyMemory<byte> rows) : ILargeBlock
 
     public long Length => BlockFormat.FixheaderSize + (long)rows.Length;
 
-    public void WriteTo(IFile file, long position)
+    public void WriteTo(Action<ReadOnlySpan<byte>> write)
     {
         Span<byte> header = stackalloc byte[BlockFormat.FixheaderSize];
         BlockFormat.WriteFixheader(header, false, (uint)rows.Length, Crc32C.Compute(rows.Span));
-        file.Write(position, header);
-        file.Write(position + header.Length, rows.Span);
+        write(header);
+        write(rows.Span);
     }
 
     public ReadOnlyMemory<byte> CopySharedRows(int component, LargeBlocks readers) => rows;

@@ -20,8 +20,6 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
 
     private (long Length, uint Checksum)? payload;
 
-    private delegate void PieceAction(ReadOnlySpan<byte> rows);
-
     public long Length => BlockFormat.FixheaderSize + Payload.Length;
 
     private (long Length, uint Checksum) Payload => payload ??= Measure();
@@ -40,17 +38,12 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
         }
     }
 
-    public void WriteTo(IFile file, long position)
+    public void WriteTo(Action<ReadOnlySpan<byte>> write)
     {
         Span<byte> header = stackalloc byte[BlockFormat.FixheaderSize];
         BlockFormat.WriteFixheader(header, false, (uint)Payload.Length, Payload.Checksum);
-        file.Write(position, header);
-        position += header.Length;
-        ForEachPiece(rows =>
-        {
-            file.Write(position, rows);
-            position += rows.Length;
-        });
+        write(header);
+        ForEachPiece(write);
     }
 
     public ReadOnlyMemory<byte> CopySharedRows(int component, LargeBlocks readers)
@@ -83,7 +76,7 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
         return (length, checksum);
     }
 
-    private void ForEachPiece(PieceAction take)
+    private void ForEachPiece(Action<ReadOnlySpan<byte>> take)
     {
         TransactionEncoder encoder = start;
         var piece = new MsgPackWriter(2 * PieceSize);

@@ -15,6 +15,9 @@ public sealed class WatchedFileSystem(IFileSystem inner) : IFileSystem
     /// <summary>Called before every operation that changes something.</summary>
     public Action<DiskOperation>? Before { get; set; }
 
+    /// <summary>Called with the offset and length of each <see cref="IFile.StartWriteback"/>.</summary>
+    public Action<long, long>? OnWriteback { get; set; }
+
     /// <summary>Operations that found the disk full, in their order.</summary>
     public IReadOnlyCollection<DiskOperation> FoundFull => refused;
 
@@ -97,6 +100,12 @@ public sealed class WatchedFileSystem(IFileSystem inner) : IFileSystem
         public void Reserve(long offset, long length) => files.Watch(DiskOperationKind.Reserve, Path, length, () => inner.Reserve(offset, length));
 
         public void Truncate(long length) => files.Watch(DiskOperationKind.Truncate, Path, 0, () => inner.Truncate(length));
+
+        public void StartWriteback(long offset, long length)
+        {
+            files.OnWriteback?.Invoke(offset, length);
+            inner.StartWriteback(offset, length);
+        }
 
         public void Sync() => files.Watch(DiskOperationKind.Sync, Path, 0, inner.Sync);
 

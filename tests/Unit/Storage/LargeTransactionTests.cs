@@ -148,6 +148,18 @@ public sealed class LargeTransactionTests
     }
 
     [Fact]
+    public async Task The_device_writes_a_large_commit_while_later_pieces_are_encoded()
+    {
+        var files = new WatchedFileSystem(new ModelledDisk());
+        await using Database database = await OpenAsync(files, MemoryShare.Free);
+        List<string> events = [];
+        files.Before = operation => events.Add(operation.Kind.ToString());
+        files.OnWriteback = (_, _) => events.Add("Writeback");
+        await database.WaitDurableAsync(Commit(database, Fill), CancellationToken.None);
+        Assert.Matches("Write Writeback (Write )+Sync$", string.Join(' ', events));
+    }
+
+    [Fact]
     public async Task A_commit_whose_third_piece_cannot_be_written_leaves_nothing()
     {
         var disk = new ModelledDisk();
