@@ -36,6 +36,7 @@ internal sealed class MixedRun(string root, int seconds, int rows)
             ("CHECKPOINT", () => ours.Query("CHECKPOINT")),
             ("COPY of 100,000 rows", () => CopyRun.Load(ours, "copied", Million / 10, withIndex: false)),
             ("a commit of a million rows", () => ours.Query($"UPDATE big SET k = k + 1 WHERE id < {Million}")),
+            ($"an index build on {rows:N0} rows", () => BuildIndex(ours)),
         ];
         foreach ((string name, Action work) in works)
         {
@@ -67,13 +68,19 @@ internal sealed class MixedRun(string root, int seconds, int rows)
         }
     }
 
+    private static void BuildIndex(SqlPeer peer)
+    {
+        peer.Query("CREATE INDEX CONCURRENTLY big_k ON big (k)");
+        peer.Query("DROP INDEX big_k");
+    }
+
     private static void Print(string work, double[][] times, double[][]? without)
     {
         for (int kind = 0; kind < Shorts.Length; kind++)
         {
             string name = $"{Shorts[kind].Kind} beside {work}";
             string more = without is null ? "" : $": p99 {Ratios.Note($"{name}, p99 ms more", P99(times[kind]) - P99(without[kind])):F1} ms more";
-            Console.WriteLine($"   {name,-42}{CheckpointLatency.Describe(times[kind])}{more}");
+            Console.WriteLine($"   {name,-48}{CheckpointLatency.Describe(times[kind])}{more}");
         }
 
         static double P99(double[] sorted) => CheckpointLatency.Percentile(sorted, 0.99);
