@@ -19,7 +19,7 @@ namespace Picodata.Storage.Log;
 /// C5 A sync that fails stops the pipeline for good: waiters get 40003, later commits 58030, the host is told.
 /// C6 A rotation request closes the file exactly behind the commits that were applied when it was made.
 /// C7 The listener gets a batch between its write and its sync; never one whose write failed.
-/// C8 When nobody waits for the log, its thread frees what large commits have replaced, piece by piece. It never waits for the gate to do so: a large commit may have that for a second, and
+/// C8 When nobody waits for the log, its thread frees what large commits have replaced, piece by piece. It never waits for the gate to do so: a commit may have that for long, and
 ///    small ones that are applied already would wait for their sync as long. It tries again a little later, or when it has written what has come meanwhile.
 /// C9 A commit without logged rows has the number of the newest one before it and shares its fate: it is undone with that one, in its turn. It waits for nothing when that one is synced.
 ///

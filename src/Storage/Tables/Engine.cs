@@ -101,6 +101,9 @@ internal sealed partial class Engine : IDisposable
     /// <summary>How often commits were taken back.</summary>
     internal long Generation => Volatile.Read(ref generation);
 
+    /// <summary>Under the gate: the epoch of the nodes and rows that are written now.</summary>
+    internal long WriteEpoch => epochs.WriteEpoch;
+
     internal bool IsStarted => log is not null;
 
     /// <summary>From here on transactions may write.</summary>

@@ -12,24 +12,28 @@ internal sealed unsafe partial class Engine
     /// Applies what a transaction wrote and hands it to the log: all of it or, when an exception leaves, nothing. Rows of the journal
     /// belong to the tables afterwards.
     /// </summary>
-    internal long Commit(Journal journal)
+    /// <param name="fork">Holds a range of the writes already. If it cannot be published, they are applied here like the others.</param>
+    internal long Commit(Journal journal, CommitFork? fork = null)
     {
         log!.EnsureWritable();
         RefuseShared(journal);
+        fork = fork?.TryFollowNewest(out _) == true ? fork : null;
         BeginApplying();
         try
         {
-            if (IsLargeAndPlain(journal))
+            // Readers plan by the system tables without any lock, so there is no loan while a commit changes those.
+            if (fork?.Writes.Count == journal.Count)
             {
                 BeginLoan();
             }
 
-            applying.EnsureCapacity(journal.Count);
-            for (int i = 0; i < journal.Count; i++)
+            if (fork is not null)
             {
-                Apply(journal[i]);
+                Apply(journal, 0, fork.Writes.Start);
+                Publish(fork);
             }
 
+            Apply(journal, fork?.Writes.End ?? 0, journal.Count);
             return FinishCommit();
         }
         catch
@@ -67,6 +71,17 @@ internal sealed unsafe partial class Engine
         DrainReleased(DrainAtOnce);
         applying = spareUndo.TryPop(out CommitUndo? spare) ? spare : new CommitUndo();
         applying.PreviousLsn = appliedLsn;
+    }
+
+    private void Publish(CommitFork fork)
+    {
+        fork.Undo.Prepend(applying);
+        applying = fork.Undo;
+        fork.Publish(epochs);
+        foreach (SpaceState state in fork.Touched)
+        {
+            Touch(state);
+        }
     }
 
     private long FinishCommit()
@@ -120,6 +135,15 @@ internal sealed unsafe partial class Engine
         {
             space.WholeLsn = isWhole ? lsn : space.WholeLsn;
             space.LastLsn = lsn;
+        }
+    }
+
+    private void Apply(Journal journal, int start, int end)
+    {
+        applying.EnsureCapacity(applying.Count + end - start);
+        for (int i = start; i < end; i++)
+        {
+            Apply(journal[i]);
         }
     }
 

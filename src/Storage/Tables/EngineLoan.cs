@@ -1,8 +1,8 @@
 namespace Picodata.Storage;
 
 /// <summary>
-/// A large commit keeps the gate for a good part of a second. Meanwhile it lends what readers need, and does not touch that itself:
-/// the list of views, the locks of tables, and the list of their holders. Everybody else waits at the gate as always.
+/// A large commit can hold the gate for long, while it notifies search indexes or releases locks. Meanwhile it lends what readers need,
+/// and does not touch that itself: the list of views, the locks of tables, and the list of their holders. Everybody else waits at the gate.
 ///
 /// The loan rule: views that are opened on loan show the state at which the loan began. So it ends before anybody can learn of a newer one.
 /// </summary>
@@ -97,18 +97,6 @@ internal sealed partial class Engine
         }
         while (!Gate.TryEnter(LookMilliseconds));
         return new ReadersTurn(Gate, null);
-    }
-
-    /// <summary>Readers plan by definitions and users without any lock, so a commit that changes those is not worked on beside them.</summary>
-    private static bool IsLargeAndPlain(Journal journal)
-    {
-        bool isPlain = journal.Count >= LargeCommit;
-        for (int i = 0; isPlain && i < journal.Count; i++)
-        {
-            isPlain = journal[i].SpaceId >= SystemSpaces.FirstUserSpace;
-        }
-
-        return isPlain;
     }
 
     /// <summary>The gate or the loan, until it is disposed of.</summary>

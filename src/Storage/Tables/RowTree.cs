@@ -215,6 +215,15 @@ internal sealed unsafe partial class RowTree
         return old;
     }
 
+    /// <summary>Tells the search indexes that a row has replaced another. Either may be 0.</summary>
+    public void Note(nint before, nint after)
+    {
+        foreach (SearchIndex index in SearchIndexes)
+        {
+            index.Note(before, after, WriteEpoch);
+        }
+    }
+
     /// <summary>Forgets all nodes without freeing them; the caller has the root.</summary>
     public nint TakeNodes()
     {
@@ -344,14 +353,6 @@ internal sealed unsafe partial class RowTree
         }
 
         return hint == ulong.MaxValue ? count : FirstAtLeast(hints, from + 1, count, hint + 1);
-    }
-
-    private void Note(nint before, nint after)
-    {
-        foreach (SearchIndex index in SearchIndexes)
-        {
-            index.Note(before, after, WriteEpoch);
-        }
     }
 
     private bool TryLocate(ref NodePath path, in Probe probe, out int at)

@@ -46,6 +46,9 @@ internal sealed class SpaceState(uint id)
 
     public TableLock Lock { get; } = new();
 
+    /// <summary>Held by the one <see cref="CommitFork"/> of the table. It is taken before the gate, and is not guarded by it.</summary>
+    public Lock ForkLock { get; } = new();
+
     /// <summary>Trees that a new index can take instead of building its own. Any thread may read and change the list.</summary>
     public ImmutableList<IndexDraft> Drafts => drafts;
 
@@ -59,6 +62,14 @@ internal sealed class SpaceState(uint id)
         byte* data = RowArena.Data(row);
         MostFields = Math.Max(MostFields, (int)RawTuple.ArrayHead(ref data));
         RowBytes += RowArena.BlockSize(RowArena.Length(row));
+    }
+
+    /// <summary>Adds changes that were counted separately, from zero.</summary>
+    public void Add(SpaceState changes)
+    {
+        MostFields = Math.Max(MostFields, changes.MostFields);
+        RowBytes += changes.RowBytes;
+        Writes += changes.Writes;
     }
 }
 

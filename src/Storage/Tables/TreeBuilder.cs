@@ -64,6 +64,16 @@ internal sealed unsafe partial class RowTree
         Root = other.TakeNodes();
     }
 
+    /// <summary>Makes an empty tree a fork of another. Its versions must count all these nodes as shared.</summary>
+    public void ShareNodesOf(RowTree other) => (Root, Count, NodeCount) = (other.Root, other.Count, other.NodeCount);
+
+    public void ExchangeNodesWith(RowTree other)
+    {
+        (nint root, long count, long nodeCount) = (Root, Count, NodeCount);
+        ShareNodesOf(other);
+        (other.Root, other.Count, other.NodeCount) = (root, count, nodeCount);
+    }
+
     /// <summary>Rows below a root of this tree in order, for building others.</summary>
     public nint[] CopyRows(nint root)
     {

@@ -6,12 +6,18 @@ namespace Picodata.Storage;
 internal static unsafe class TreeDifference
 {
     /// <summary>The rows that only the older version has, and those that only the newer one has, in no useful order.</summary>
-    public static (List<nint> Removed, List<nint> Added) Between(nint olderRoot, nint newerRoot)
+    /// <param name="removedNodes">Receives the nodes that only the older version has, parents before their children.</param>
+    public static (List<nint> Removed, List<nint> Added) Between(nint olderRoot, nint newerRoot, List<nint>? removedNodes = null)
     {
         List<nint> older = olderRoot == 0 ? [] : [olderRoot], newer = newerRoot == 0 ? [] : [newerRoot];
         for (int level = Math.Max(LevelOf(older), LevelOf(newer)); level >= 0; level--)
         {
             (older, newer) = WithoutCommon(older, newer);
+            if (LevelOf(older) == level)
+            {
+                removedNodes?.AddRange(older);
+            }
+
             (older, newer) = (Expand(older, level), Expand(newer, level));
         }
 

@@ -1,10 +1,11 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Picodata.Storage;
 
 /// <summary>
 /// How to take one applied commit back: replaced rows and schemas, in the order of application. Opaque to the log, which keeps
-/// it until the commit is durable or lost. Until then replaced rows are alive. Filled and emptied under the gate.
+/// it until the commit is durable or lost. Until then replaced rows are alive. Used under the gate, unless a fork owns it.
 /// </summary>
 internal sealed class CommitUndo
 {
@@ -13,13 +14,22 @@ internal sealed class CommitUndo
     /// <summary>The subjects of the steps. A large commit has millions of steps, and few subjects.</summary>
     private readonly List<object> subjects = [];
 
+    /// <summary>The steps before <see cref="steps"/>, from <see cref="Prepend"/>.</summary>
+    private CommitUndo? prepended;
+
     internal enum StepKind : byte { Put, Delete, Schema }
 
     /// <summary>The number of steps.</summary>
-    internal int Count => steps.Count;
+    internal int Count => PrependedCount + steps.Count;
+
+    internal int PrependedCount { get; private set; }
 
     /// <summary>Steps in the order in which they were applied.</summary>
-    internal Step this[int position] => new(subjects[steps[position].Subject], steps[position].Old, steps[position].New);
+    internal Step this[int position]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => position < PrependedCount ? prepended!.OwnStep(position) : OwnStep(position - PrependedCount);
+    }
 
     /// <summary>Spaces that were changed, with the LSN of the change before.</summary>
     internal List<(SpaceState Space, long LastLsn)> Touched { get; } = [];
@@ -54,7 +64,17 @@ internal sealed class CommitUndo
     internal void Add(SchemaStep change) => steps.Add(new Packed(0, 0, PositionOf(change)));
 
     /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
-    internal void EnsureCapacity(int count) => steps.EnsureCapacity(count);
+    internal void EnsureCapacity(int count) => steps.EnsureCapacity(count - PrependedCount);
+
+    /// <summary>Takes over the record of the same commit's earlier steps, without copying either. It can be called once.</summary>
+    internal void Prepend(CommitUndo earlier)
+    {
+        Touched.AddRange(earlier.Touched);
+        (prepended, PrependedCount, PreviousLsn) = (earlier, earlier.Count, earlier.PreviousLsn);
+        SharedRows += earlier.SharedRows;
+        LocalRows += earlier.LocalRows;
+        LoggedBytes += earlier.LoggedBytes;
+    }
 
     /// <summary>Notes the epoch in which the last step was applied.</summary>
     internal CommitUndo Finish(long epoch)
@@ -67,8 +87,17 @@ internal sealed class CommitUndo
     {
         steps.Truncate(0);
         subjects.Clear();
+        prepended?.steps.Truncate(0);
+        (prepended, PrependedCount) = (null, 0);
         Touched.Clear();
         (SharedRows, LocalRows, LoggedBytes, Epoch) = (0, 0, 0, long.MaxValue);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Step OwnStep(int position)
+    {
+        ref readonly Packed step = ref steps[position];
+        return new Step(subjects[step.Subject], step.Old, step.New);
     }
 
     private int PositionOf(object subject)

@@ -25,6 +25,9 @@ internal sealed class HeldRows
 
     public int PrivateCount { get; private set; }
 
+    /// <summary>All steps from this position on are private.</summary>
+    public int ListedEnd { get; private set; }
+
     /// <summary>See <see cref="RemoteLocking.NoteEndElsewhere"/>.</summary>
     public bool EndElsewhere { get; set; }
 
@@ -49,7 +52,11 @@ internal sealed class HeldRows
         return count;
     }
 
-    public void AddListed(in LockKey key, RowLockMode before, int writes) => steps.Add(new Step(key, before, writes));
+    public void AddListed(in LockKey key, RowLockMode before, int writes)
+    {
+        steps.Add(new Step(key, before, writes));
+        ListedEnd = Count;
+    }
 
     public void AddPrivate(in LockKey key, RowLockMode before, RowLockMode mode, int writes)
     {
@@ -92,26 +99,11 @@ internal sealed class HeldRows
         }
 
         steps.Truncate(kept);
+        ListedEnd = Math.Min(ListedEnd, kept);
         if (kept == 0 || PrivateCount == 0)
         {
             ForgetPrivate();
         }
-    }
-
-    /// <summary>Frees the private locks. The other steps change their positions, so no savepoint is valid afterwards.</summary>
-    public void ReleasePrivate()
-    {
-        int kept = 0;
-        for (int position = 0; position < Count; position++)
-        {
-            if (steps[position].PrivateMode == RowLockMode.None)
-            {
-                steps[kept++] = steps[position];
-            }
-        }
-
-        steps.Truncate(kept);
-        ForgetPrivate();
     }
 
     private void ForgetPrivate()
@@ -165,6 +157,7 @@ internal sealed class HeldRows
             ref Step step = ref steps[link];
             if (link >= from && step.Key == key)
             {
+                ListedEnd = Math.Max(ListedEnd, link + 1);
                 (link, step.PrivateMode) = (step.Next, RowLockMode.None);
                 PrivateCount--;
             }

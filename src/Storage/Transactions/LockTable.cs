@@ -221,6 +221,11 @@ internal sealed class LockTable
     public void ReleaseAllRows(Transaction transaction)
     {
         ChunkedList<LockKey>? deleted = transaction.CommittedDeletions;
+        if (deleted?.Count >= Engine.LargeCommit && !holders.Exists(static holder => holder.Waiting is { Table: null }))
+        {
+            deleted = null; // nobody waits for a row, so the search for waiters would only delay others
+        }
+
         for (int i = 0; i < deleted?.Count; i++)
         {
             LockKey key = deleted[i];
@@ -270,7 +275,7 @@ internal sealed class LockTable
 
         // waiters are looked at when the last step is undone, so that they are served in their order
         HashSet<LockKey>? wanted = null;
-        for (int i = held.Count - 1; i >= kept; i--)
+        for (int i = held.ListedEnd - 1; i >= kept; i--)
         {
             if (!held.IsListed(i, out LockKey key, out RowLockMode before))
             {

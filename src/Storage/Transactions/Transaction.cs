@@ -329,11 +329,7 @@ public sealed unsafe partial class Transaction : IDisposable
             }
 
             CompleteReadWriteSet();
-            if (journal.Count >= Engine.LargeCommit)
-            {
-                FreeOverlays(); // the commit reads only the journal, and uses this memory for the nodes that it copies
-            }
-
+            using CommitFork? fork = journal.Count >= Engine.LargeCommit ? Fork() : null;
             lock (engine.Gate)
             {
                 Certify(isPart: false);
@@ -341,15 +337,9 @@ public sealed unsafe partial class Transaction : IDisposable
                 if (journal.Count > 0)
                 {
                     CheckStillValid();
-                    if (!keepsLocks && heldRows is { PrivateCount: > 0 })
-                    {
-                        // nobody takes a row lock before the gate is free again, and the undo record can use this memory
-                        heldRows.ReleasePrivate();
-                    }
-
                     hasTurn = mayWrite && engine.Log!.TryTakeTurn();
                     SharedCounters.KeepHighest(journal, engine);
-                    lsn = journal.CommittedLsn = engine.Commit(journal);
+                    lsn = journal.CommittedLsn = engine.Commit(journal, fork);
                 }
 
                 // a part that has only read shows nowhere yet: its reads are guarded until the locks go
@@ -378,6 +368,12 @@ public sealed unsafe partial class Transaction : IDisposable
 
             Finish(rowsWereApplied: applied);
         }
+    }
+
+    private CommitFork? Fork()
+    {
+        FreeOverlays(); // the commit reads only the journal, and uses this memory for the nodes that it copies
+        return CommitFork.Build(engine, journal, CheckStillValid);
     }
 
     public void Rollback()

@@ -29,8 +29,12 @@ internal sealed class MemoryLog(Engine engine) : ICommitLog
     /// <summary>Runs when a commit is applied and not yet taken.</summary>
     public Action? Appending { get; set; }
 
+    /// <summary>Runs when a commit has taken the engine lock, before it changes anything.</summary>
+    public Action? Checking { get; set; }
+
     public void EnsureWritable()
     {
+        Checking?.Invoke();
         if (Refusal is not null)
         {
             throw new DbException(Refusal, "the log refuses");

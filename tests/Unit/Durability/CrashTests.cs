@@ -29,6 +29,27 @@ public sealed class CrashTests
     public Task Nothing_acknowledged_is_lost_at_any_operation(int seed) => CrashEverywhere(seed, stride: 1);
 
     [Fact]
+    [Trait("speed", "slow")]
+    public async Task A_large_commit_is_whole_or_absent_after_a_power_loss_at_any_operation()
+    {
+        const int seed = 1, steps = 6;
+        ModelledDisk whole = NewDisk(seed);
+        await RunUntilDark(whole, new CrashWorkload(seed) { HasLargeCommits = true }, steps);
+        for (int at = 1; at <= whole.Operations; at++)
+        {
+            ModelledDisk disk = NewDisk(seed);
+            disk.PowerLossAt = at;
+            var workload = new CrashWorkload(seed) { HasLargeCommits = true };
+            await RunUntilDark(disk, workload, steps);
+            await RunUntilDark(disk.AfterPowerLoss((Survival)(at % 4), at), workload, 0, $"power loss at operation {at}");
+        }
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public Task Large_commits_are_rolled_back_whole_after_errors_and_full_disks() => RunWithFaults(from: 0, count: 4, isLarge: true);
+
+    [Fact]
     public Task Writing_returns_by_itself_after_errors_and_full_disks() => RunWithFaults(from: 0, count: 25);
 
     [Fact]
@@ -109,7 +130,7 @@ public sealed class CrashTests
         await RunUntilDark(third, workload, 0, what + ", and after a clean stop");
     }
 
-    private static async Task RunWithFaults(int from, int count)
+    private static async Task RunWithFaults(int from, int count, bool isLarge = false)
     {
         for (int seed = from; seed < from + count; seed++)
         {
@@ -119,7 +140,7 @@ public sealed class CrashTests
             disk.Faults = operation => armed && operation.Kind is DiskOperationKind.Write or DiskOperationKind.Create or DiskOperationKind.Rename && chance.Next(6) == 0
                 ? (chance.Next(2) == 0 || operation.Kind != DiskOperationKind.Write ? DiskFault.IoError : DiskFault.Full)
                 : DiskFault.None;
-            var workload = new CrashWorkload(seed) { IsAlone = seed % 2 == 1 };
+            var workload = new CrashWorkload(seed) { IsAlone = seed % 2 == 1, HasLargeCommits = isLarge };
             string what = $"seed {seed}, faults";
             await using (Database database = await Open(disk))
             {

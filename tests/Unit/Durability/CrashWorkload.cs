@@ -27,6 +27,9 @@ internal sealed class CrashWorkload(int seed)
     /// <summary>As a lone client: waits for each commit, and writes it on its own thread when the log lets it.</summary>
     public bool IsAlone { get; init; }
 
+    /// <summary>Every third transaction is large enough to build its trees without the engine lock.</summary>
+    public bool HasLargeCommits { get; init; }
+
     /// <summary>How many transactions of the commit order, from its start, a state must hold that was taken now. Any thread.</summary>
     public int Settled => Volatile.Read(ref settled);
 
@@ -128,6 +131,8 @@ internal sealed class CrashWorkload(int seed)
     private List<Operation> Draw()
     {
         uint table = FirstTable + (uint)chance.Next(Tables);
+        if (HasLargeCommits && nextId % 3 != 0)
+            return nextId % 3 == 1 ? [new Operation(Kind.Create, FirstTable, 0, 1)] : DrawLarge();
         if (chance.Next(9) == 0)
             return [new Operation((Kind)chance.Next((int)Kind.Create, (int)Kind.Secondary + 1), table, 0, chance.Next(2))];
         var operations = new List<Operation>();
@@ -136,6 +141,12 @@ internal sealed class CrashWorkload(int seed)
             operations.Add(new Operation(chance.Next(4) == 0 ? Kind.Remove : Kind.Put, FirstTable + (uint)chance.Next(Tables), chance.Next(Keys), chance.Next(1000)));
         return operations;
     }
+
+    private List<Operation> DrawLarge() =>
+    [
+        .. Enumerable.Range(0, Engine.LargeCommit * 5 / 4)
+            .Select(i => new Operation(i % 8 == 0 ? Kind.Remove : Kind.Put, FirstTable, chance.Next(3000), chance.Next(1000))),
+    ];
 
     private enum Kind { Put, Remove, Create, Drop, Truncate, Secondary }
 

@@ -194,7 +194,7 @@ public sealed unsafe class RowTreeTests
         };
     }
 
-    private static void CheckNodes(RowTree tree)
+    internal static void CheckNodes(RowTree tree)
     {
         long nodes = 0, rows = 0;
         if (tree.Root != 0)
