@@ -534,7 +534,7 @@ public sealed unsafe partial class Transaction : IDisposable
         SpaceOverlay overlay = overlays![entry.SpaceId];
         overlay.BeginWrite(Statement);
         overlay.TakeBack(entry.Row, entry.Previous);
-        ownSequenceValues?.Forget(entry.Row);
+        ownSequenceValues?.Forget(entry);
         engine.Arena.FreeRow(entry.Row);
     }
 
@@ -635,6 +635,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
         FreeOverlays();
         journal.Clear();
+        ownSequenceValues = null;
         memory.Shrink(engine.WorkMemory, MemoryNeeded);
     }
 

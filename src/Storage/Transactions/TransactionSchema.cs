@@ -122,6 +122,11 @@ public sealed unsafe partial class Transaction
     public SequenceRange NextSequenceValues(uint sequenceId, int most, SequenceRange left)
     {
         BeginChange();
+        if (ownSequenceValues?.DrawAgain(sequenceId, statementStart) is { } again)
+        {
+            return again;
+        }
+
         if (OwnSequence(sequenceId) is not { } sequence)
         {
             lock (engine.Gate)
@@ -382,7 +387,7 @@ public sealed unsafe partial class Transaction
         }
 
         SpaceOverlay overlay = overlays[SystemSpaces.Sequence];
-        byte[] key = SequenceKey(sequenceId);
+        byte[] key = OwnSequenceValues.Key(sequenceId);
         fixed (byte* bytes = key)
         {
             FullKey(overlay.Space, key, bytes, out Probe probe);
@@ -396,7 +401,7 @@ public sealed unsafe partial class Transaction
     {
         lock (engine.Gate)
         {
-            byte[] row = CopyOfLatest(SystemSpaces.SequenceData, SequenceKey(sequenceId));
+            byte[] row = CopyOfLatest(SystemSpaces.SequenceData, OwnSequenceValues.Key(sequenceId));
             NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
             value = row.Length > 0 ? SequenceDefinition.ReadValue(row) : 0;
             return row.Length > 0;
@@ -405,21 +410,13 @@ public sealed unsafe partial class Transaction
 
     private void WriteSequenceData(uint sequenceId, long value, bool exists)
     {
-        byte[] row = SequenceDefinition.DataRow(sequenceId, value);
-        WriteResult result = exists ? Update(SystemSpaces.SequenceData, SequenceKey(sequenceId), row) : Insert(SystemSpaces.SequenceData, row);
+        byte[] row = OwnSequenceValues.DataRow(sequenceId, value), key = OwnSequenceValues.Key(sequenceId);
+        WriteResult result = exists ? Update(SystemSpaces.SequenceData, key, row) : Insert(SystemSpaces.SequenceData, row);
         if (result.Outcome != WriteOutcome.Done)
         {
             throw new DbException(SqlStates.LockNotAvailable, $"sequence {sequenceId} is being changed by another transaction");
         }
 
-        (ownSequenceValues ??= new OwnSequenceValues()).Note(OwnSequenceRow(sequenceId), sequenceId, value);
-    }
-
-    private static byte[] SequenceKey(uint sequenceId)
-    {
-        var writer = new MsgPackWriter(8);
-        writer.WriteArrayHead(1);
-        writer.WriteUInt64(sequenceId);
-        return writer.ToArray();
+        (ownSequenceValues ??= new OwnSequenceValues()).Note(OwnSequenceRow(sequenceId), sequenceId, value, journal);
     }
 }

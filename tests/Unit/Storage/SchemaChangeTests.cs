@@ -230,6 +230,50 @@ public sealed class SchemaChangeTests : IDisposable
     }
 
     [Fact]
+    public void A_statement_writes_one_row_for_all_values_of_an_own_sequence()
+    {
+        using Transaction own = world.Begin();
+        Done(own.Insert(SystemSpaces.Sequence, Tuple(8, 1, "up", 1, -1000, 1000, -100, 0, false)));
+        Done(own.Insert(SystemSpaces.Sequence, Tuple(9, 1, "down", -1, -1000, 1000, 100, 0, false)));
+        for (int i = 0; i < 500; i++)
+        {
+            Assert.Equal((i - 100, 100 - i), (own.NextSequenceValue(8), own.NextSequenceValue(9)));
+        }
+
+        Assert.Equal((4, new SequenceValue(399, true)), (own.WriteCount, own.PeekSequence(8)));
+        own.Commit();
+        Assert.Equal(["8,399", "9,-399"], world.Log.Commits[^1].Skip(2).Select(row => string.Join(",", Fields(row.Bytes))));
+        Assert.Equal((400, -400), (Next(8), Next(9)));
+    }
+
+    [Fact]
+    public void Values_of_an_own_sequence_follow_its_changes_and_rollbacks()
+    {
+        using Transaction own = world.Begin();
+        long[] Two() => [own.NextSequenceValue(8), own.NextSequenceValue(8)];
+        Done(own.Insert(SystemSpaces.Sequence, Tuple(8, 1, "own", 1, 1, 1000, 1, 0, false)));
+        Assert.Equal([1, 2], Two());
+        Done(own.Update(SystemSpaces.SequenceData, Tuple(8), Tuple(8, 10)));
+        Assert.Equal([11, 12], Two());
+
+        int savepoint = own.Savepoint();
+        Done(own.Update(SystemSpaces.Sequence, Tuple(8), Tuple(8, 1, "own", 100, 1, 1000, 1, 0, false)));
+        Assert.Equal([112, 212], Two());
+        own.RollbackTo(savepoint);
+        own.KeepSequenceValues();
+        Assert.Equal([13, 14], Two());
+
+        // a statement that runs again draws the same values
+        own.BeginStatement();
+        Assert.Equal([15, 16], Two());
+        own.RollbackStatement();
+        own.BeginStatement();
+        Assert.Equal([15, 16], Two());
+        own.Commit();
+        Assert.Equal(17, Next(8));
+    }
+
+    [Fact]
     public void Values_are_not_repeated_when_their_log_rows_are_lost()
     {
         CreateSequence(7, "s", 1, 1, 1000, cycle: false);
