@@ -90,9 +90,15 @@ internal sealed class MixedRun(string root, int seconds, int rows)
     private double[][] Measure(SqlPeer peer, Action? work)
     {
         Task<double[][]> shorts = Task.WhenAll(Shorts.Select(kind => Task.Run(() => Ask(peer, kind.Sql))));
-        while (work is not null && !shorts.IsCompleted)
+        int runs = 0;
+        for (; work is not null && !shorts.IsCompleted; runs++)
         {
             work();
+        }
+
+        if (runs == 1)
+        {
+            Console.WriteLine("   the next work outlasted the measurement, so its figures may miss its commit; raise --seconds");
         }
 
         return shorts.GetAwaiter().GetResult();
