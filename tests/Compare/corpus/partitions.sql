@@ -283,6 +283,17 @@ drop function stamp() cascade;
 insert into ev values (1, 0), (2, 0) returning *;
 select count(*) from pg_trigger where tgname = 'mark';
 
+-- the name of a deferrable constraint stands for those of all partitions
+create table late (a int, b int, constraint late_once unique (a, b) deferrable) partition by list (a);
+create table late_1 partition of late for values in (1) partition by list (b);
+create table late_rest partition of late_1 default;
+insert into late values (1, 1);
+begin;
+set constraints late_once deferred;
+insert into late values (1, 1);
+set constraints late_once immediate;
+rollback;
+
 reset search_path;
 reset timezone;
 drop schema parts cascade;

@@ -79,10 +79,12 @@ internal sealed class ConstraintChecks(
 
         TableIndex[] Keys(ObjectName name)
         {
-            TableIndex? index = transaction.Catalog.Catalog.FindIndex(name.Name)?.Index;
+            (TableDef? table, TableIndex? index) = transaction.Catalog.Catalog.FindIndex(name.Name).GetValueOrDefault();
             if (keys.SetKeysMode(name, set.IsDeferred) | triggers.SetTriggersMode(name, set.IsDeferred) || index is { IsDeferrable: true })
             {
-                return index is { IsDeferrable: true } ? [index] : [];
+                return index is not { IsDeferrable: true } ? []
+                    : transaction.Catalog.Catalog.PartitionOf(table) is not { } named ? [index]
+                    : [.. named.Leaves.Select(leaf => IndexShapes.InHolder(named, index, leaf)).OfType<TableIndex>()];
             }
 
             if (index is null && !transaction.Catalog.Extras.Values.Any(extras => extras.Checks.Any(check => check.Name == name.Name)))
