@@ -40,10 +40,16 @@ public sealed class LinterTests : IDisposable
         Assert.Contains(said, await shell.RefusedAsync($"helm template picodata {Chart} --set {value}"), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("lintian --allow-root --fail-on error,warning picodata_*_amd64.deb")]
-    [InlineData("rpmlint --strict --rpmlintrc $SOURCES/rpm/picodata.rpmlintrc picodata-*.x86_64.rpm")]
-    public async Task Packages_pass(string command)
+    /// <summary>lintian needs several minutes for the bundled runtime.</summary>
+    [Fact]
+    [Trait("speed", "long")]
+    [Trait("slice", "never")]
+    public Task The_deb_passes() => LintPackageAsync("lintian --allow-root --fail-on error,warning picodata_*_amd64.deb");
+
+    [Fact]
+    public Task The_rpm_passes() => LintPackageAsync("rpmlint --strict --rpmlintrc $SOURCES/rpm/picodata.rpmlintrc picodata-*.x86_64.rpm");
+
+    private async Task LintPackageAsync(string command)
     {
         using Terminal shell = Terminal.In(await BuiltPackages.RequireAsync(), null, $"HOME={directory.Path}", $"SOURCES={InstanceProcess.Root}/packaging");
         await shell.RunAsync($"nice {command}");

@@ -7,7 +7,8 @@ namespace Picodata.ClusterUnit.Scale;
 /// The model with invented costs, for which the results can be worked out by hand. It runs the real protocols, so these tests also fail
 /// when transactions begin to cost the home more.
 /// </summary>
-[Trait("speed", "slow")]
+[Trait("speed", "long")]
+[Trait("slice", "never")]
 public sealed class ScaleOutModelTests
 {
     private const int Replicasets = 16;
