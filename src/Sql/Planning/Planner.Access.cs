@@ -9,8 +9,6 @@ public sealed partial class Planner
 {
     private const double RowCost = 1, FilterCost = 0.1;
 
-    private PartitionCosts Partitions => field ??= new PartitionCosts(this, estimateRows);
-
     /// <summary>The best access to a table under conditions that read no other unit.</summary>
     internal Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
     {
@@ -25,7 +23,7 @@ public sealed partial class Planner
             return best;
         }
 
-        var lookups = new LookupChoice(table, estimateRows(table.Table.SpaceId), terms => ChooseTreeAccess(table, terms, null));
+        var lookups = new LookupChoice(table, Partitions.RowsOf(table.Table), terms => ChooseTreeAccess(table, terms, null));
         NoteParameters(lookups.Keys.SelectMany(key => key.Own.All), conditions);
         return lookups.Narrow(best, conditions);
     }
@@ -38,7 +36,7 @@ public sealed partial class Planner
             return point;
         }
 
-        double rows = Math.Max(1, estimateRows(table.Table.SpaceId));
+        double rows = Math.Max(1, Partitions.RowsOf(table.Table));
         double passing = wish is null ? rows : rows * ShareOf(conditions, rows);
         bool isOrderable = wish is not null && IsPrimaryOrder(table, wish, terms, out _);
         var best = new Access

@@ -16,7 +16,6 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed partial class Planner
 {
-    private readonly Func<uint, long> estimateRows;
     private readonly Func<uint, bool>? isSpread;
     private readonly Dictionary<BoundRange, int[]> usage = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<BoundRange, BoundExpression[]> substitutions = new(ReferenceEqualityComparer.Instance);
@@ -31,9 +30,11 @@ public sealed partial class Planner
     /// <param name="isSpread">Tells spaces whose rows are at other instances too; null when there are none.</param>
     public Planner(Func<uint, long> estimateRows, Func<uint, bool>? isSpread = null)
     {
-        this.estimateRows = estimateRows;
+        Partitions = new PartitionCosts(this, estimateRows);
         this.isSpread = isSpread;
     }
+
+    private PartitionCosts Partitions { get; }
 
     /// <summary>The plan of a statement. Columns are those of <see cref="BoundStatement.ResultColumns"/>.</summary>
     public PlanNode Plan(BoundStatement statement) => statement switch

@@ -31,8 +31,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Plans = new PlanCaches(planBudget, options.Counters.For(0));
         Direct = new DirectSessions(this);
         Named = new NamedTransactions(database, AdvisoryLocks);
-        Partitions = new PartitionUpgrade(this);
-        committed = new CommittedCatalog(database, options, Named, Partitions.Follow);
+        committed = new CommittedCatalog(database, options, Named, new PartitionUpgrade(this));
         Parameters = new EngineParameters(database, options, committed);
         Sessions = new SessionRegistry(committed, options.ClientMemory, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
@@ -101,7 +100,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     internal TemporarySchemas TemporarySchemas { get; }
 
-    internal PartitionUpgrade Partitions { get; }
+    internal PartitionUpgrade Partitions => committed.Upgrade;
 
     internal FragmentRunner Fragments { get; }
 

@@ -5,8 +5,7 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>Keeps the newest committed catalog, and loads it again after each change. Thread-safe.</summary>
-/// <param name="follow">Is told each catalog that was loaded.</param>
-internal sealed class CommittedCatalog(Database database, SqlEngineOptions options, NamedTransactions named, Action<CatalogState> follow)
+internal sealed class CommittedCatalog(Database database, SqlEngineOptions options, NamedTransactions named, PartitionUpgrade upgrade)
 {
     private readonly Lock loading = new();
     private long changes = 1;
@@ -28,6 +27,9 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
 
     /// <summary>The catalog that was loaded last. It may be outdated, but reading it cannot fail.</summary>
     public CatalogState Loaded => Volatile.Read(ref state);
+
+    /// <summary>Follows each catalog that is loaded.</summary>
+    public PartitionUpgrade Upgrade => upgrade;
 
     public CatalogWriters Writers => LazyInitializer.EnsureInitialized(ref field, () => new CatalogWriters(database, NewestSince));
 
@@ -66,7 +68,7 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
                 options.IsOffline ? [] : Core.RunningStatement.Apart(() => Execution.KeyTerms.Of(loaded.Catalog)));
             Volatile.Write(ref state, loaded);
             Volatile.Write(ref stateChanges, seen);
-            follow(loaded);
+            upgrade.Follow(loaded);
             return loaded;
         }
     }
