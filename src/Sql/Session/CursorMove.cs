@@ -5,7 +5,7 @@ using Picodata.Sql.Parsing;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The rows that one FETCH or MOVE passes. The cursor stands on a row (1..n), before the first (0) or behind the last (n + 1).
+/// The rows that one FETCH or MOVE passes. The cursor is on a row (1..n), before the first (0) or after the last (n + 1).
 /// </summary>
 /// <param name="First">The index of the first row that is passed, from 0.</param>
 /// <param name="Step">1 forward, -1 backward.</param>

@@ -19,7 +19,7 @@ internal sealed class CommonTableRows(RowSource? source, int width, ExecutionCon
     private bool complete;
     private int passed;
 
-    /// <summary>Copies the row at a place. False behind the last row.</summary>
+    /// <summary>Copies the row at a position. Returns false after the last row.</summary>
     public bool TryRead(int place, Span<Datum> row)
     {
         if (isStreamed && place == passed)
@@ -69,7 +69,7 @@ internal sealed class CommonTableRows(RowSource? source, int width, ExecutionCon
     }
 }
 
-/// <summary>The body of WITH; resets tables whose plans depend on cells when it runs anew.</summary>
+/// <summary>The body of WITH. A rescan restarts the common tables that depend on an outer row.</summary>
 internal sealed class WithSource(RowSource body, CommonTableRows[] dependent) : RowSource(body.Width)
 {
     internal override bool RowsStay => body.RowsStay;

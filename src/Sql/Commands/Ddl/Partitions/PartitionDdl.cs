@@ -12,7 +12,7 @@ internal static class PartitionDdl
     /// <summary>A table of a tree as the statement's catalog has it by now.</summary>
     public static Partition Now(DdlContext context, TableDef table) => context.Catalog.PartitionOf(context.Catalog.FindRelation(table.Oid))!;
 
-    /// <summary>Waits for all who use a tree: their statements lock its root. Does nothing for a table that is in none.</summary>
+    /// <summary>Locks the root of a tree, as every statement on it does. Does nothing for a table that is in no tree.</summary>
     public static void Lock(DdlContext context, TableDef table)
     {
         if (context.Catalog.PartitionOf(table) is { } partition)
