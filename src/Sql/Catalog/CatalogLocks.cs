@@ -8,33 +8,21 @@ namespace Picodata.Sql;
 /// </summary>
 public static class CatalogLocks
 {
-    private static readonly byte[] Whole = KeyOf("all"), Queue = KeyOf("queue");
+    private static readonly byte[] Whole = KeyOf(CatalogPart.Whole.ToString()), Queue = KeyOf("queue");
 
     /// <summary>Excludes all other DDL. While it waits, no other transaction begins its DDL.</summary>
     public static Task? LockWhole(Transaction transaction) =>
-        (ModeOf(transaction, Whole) == RowLockMode.None ? Lock(transaction, Queue, RowLockMode.Update) : null)
+        (ModeOfWhole(transaction) == RowLockMode.None ? Lock(transaction, Queue, RowLockMode.Update) : null)
         ?? Lock(transaction, Whole, RowLockMode.Update);
 
-    /// <summary>Excludes other DDL in a database. Without a database it excludes only <see cref="LockWhole"/>.</summary>
-    internal static Task? LockPart(Transaction transaction, uint? database)
-    {
-        RowLockMode held = ModeOf(transaction, Whole);
-        if (held == RowLockMode.Update)
-        {
-            return null;
-        }
+    internal static Task? Lock(Transaction transaction, CatalogPart part, bool isExclusive) =>
+        part != CatalogPart.Whole ? Lock(transaction, KeyOf(part.ToString()), isExclusive ? RowLockMode.Update : RowLockMode.Share)
+        : isExclusive ? LockWhole(transaction)
+        : ModeOfWhole(transaction) == RowLockMode.None ? PassQueue(transaction) ?? Lock(transaction, Whole, RowLockMode.Share)
+        : null;
 
-        // A waiter holds nothing that the holder of its database may still need. Once it has the database, it does not queue again.
-        bool isFirst = held == RowLockMode.None;
-        return (isFirst && (database is not { } own || ModeOf(transaction, KeyOf(own)) == RowLockMode.None) ? PassQueue(transaction) : null)
-            ?? (database is { } oid ? Lock(transaction, KeyOf(oid), RowLockMode.Update) : null)
-            ?? (isFirst ? Lock(transaction, Whole, RowLockMode.Share) : null);
-    }
-
-    /// <summary>True when no other transaction can change the database's definitions.</summary>
-    internal static bool Holds(Transaction transaction, uint database) =>
-        ModeOf(transaction, Whole) is var whole
-        && (whole == RowLockMode.Update || (whole != RowLockMode.None && ModeOf(transaction, KeyOf(database)) != RowLockMode.None));
+    /// <summary>True when no other transaction can run DDL.</summary>
+    internal static bool HoldsWhole(Transaction transaction) => ModeOfWhole(transaction) == RowLockMode.Update;
 
     private static Task? PassQueue(Transaction transaction)
     {
@@ -53,9 +41,7 @@ public static class CatalogLocks
     private static Task? Lock(Transaction transaction, byte[] key, RowLockMode mode) =>
         transaction.LockRow(SystemSpaces.Schema, key, mode).Wait;
 
-    private static RowLockMode ModeOf(Transaction transaction, byte[] key) => transaction.LockModeOf(SystemSpaces.Schema, key);
-
-    private static byte[] KeyOf(uint database) => SystemSpaces.SchemaKey(CatalogKey.DdlLock.With(database));
+    private static RowLockMode ModeOfWhole(Transaction transaction) => transaction.LockModeOf(SystemSpaces.Schema, Whole);
 
     private static byte[] KeyOf(string name) => SystemSpaces.SchemaKey(CatalogKey.DdlLock.Prefix + name);
 }

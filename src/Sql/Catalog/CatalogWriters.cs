@@ -9,31 +9,62 @@ namespace Picodata.Sql;
 /// <param name="newestSince">Returns the newest committed catalog, loaded at an LSN or later.</param>
 internal sealed class CatalogWriters(Database database, Func<long, CatalogState> newestSince)
 {
-    /// <summary>Stand in the place of a database's oid: the whole catalog, and temporary tables that depend on nothing.</summary>
-    public const uint Whole = uint.MaxValue, Private = uint.MaxValue - 1;
+    /// <summary>Beyond this number, the older half of <see cref="lastCommits"/> is forgotten.</summary>
+    internal const int MostParts = 16_384;
 
     private readonly Lock guard = new();
-    private readonly List<(Transaction Transaction, uint Part)> open = [];
-    private readonly Dictionary<uint, long> lastCommits = [];
+
+    /// <summary>The parts that each open transaction has locked; true for an exclusive lock.</summary>
+    private readonly Dictionary<Transaction, Dictionary<CatalogPart, bool>> open = [];
+
+    /// <summary>The last commit under an exclusive lock of a part, and under any lock of it.</summary>
+    private readonly Dictionary<CatalogPart, (long Exclusive, long Any)> lastCommits = [];
 
     /// <summary>The highest id of each kind that was given out since the last moment without an open writer.</summary>
     private readonly Dictionary<IdKind, uint> given = [];
 
-    /// <summary>The version of the newest committed spaces.</summary>
-    public long SchemaVersion => database.Schema.Version;
+    /// <summary>No forgotten part has a later commit.</summary>
+    private long lastForgotten;
+    private long lastOfAll;
 
-    /// <summary>Notes a transaction that holds the lock of a part. Returns the last commit of others that concerns the part.</summary>
-    public long Enter(Transaction transaction, uint part)
+    /// <summary>The last commit of any writer.</summary>
+    public long LastCommit
+    {
+        get
+        {
+            lock (guard)
+            {
+                NoteEnded();
+                return Applied(lastOfAll);
+            }
+        }
+    }
+
+    /// <summary>Notes a lock that a transaction has got. Returns the last commit under a lock that conflicts with it.</summary>
+    public long Enter(Transaction transaction, CatalogPart part, bool isExclusive)
     {
         lock (guard)
         {
-            ForgetEnded();
-            if (!open.Contains((transaction, part)))
+            NoteEnded();
+            if (!open.TryGetValue(transaction, out Dictionary<CatalogPart, bool>? parts))
             {
-                open.Add((transaction, part));
+                open[transaction] = parts = [];
             }
 
-            return part == Whole ? LastOfAll() : Math.Max(LastOf(Whole), part == Private ? 0 : LastOf(part));
+            parts[part] = isExclusive || parts.GetValueOrDefault(part);
+            return part == CatalogPart.Whole
+                ? Applied(isExclusive ? lastOfAll : lastCommits.GetValueOrDefault(part).Exclusive)
+                : LastOf(part, isExclusive);
+        }
+    }
+
+    /// <summary>The last commit that has changed a part, or has built on it.</summary>
+    public long LastCommitOf(CatalogPart part)
+    {
+        lock (guard)
+        {
+            NoteEnded();
+            return Math.Max(LastOf(part, countsShared: true), Applied(lastCommits.GetValueOrDefault(CatalogPart.Whole).Exclusive));
         }
     }
 
@@ -46,31 +77,66 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
     {
         lock (guard)
         {
-            uint first = Math.Max(given.GetValueOrDefault(kind), highest(newestSince(LastOfAll()).Catalog)) + 1;
+            uint first = Math.Max(given.GetValueOrDefault(kind), highest(newestSince(Applied(lastOfAll)).Catalog)) + 1;
             given[kind] = first + (uint)count - 1;
             return first;
         }
     }
 
-    private long LastOfAll() => lastCommits.Keys.Select(LastOf).DefaultIfEmpty().Max();
+    private long LastOf(CatalogPart part, bool countsShared)
+    {
+        (long exclusive, long any) = lastCommits.GetValueOrDefault(part);
+        return Applied(Math.Max(lastForgotten, countsShared ? any : exclusive));
+    }
 
     /// <summary>A commit is taken back if the log cannot be written.</summary>
-    private long LastOf(uint part) => Math.Min(lastCommits.GetValueOrDefault(part), database.AppliedLsn);
+    private long Applied(long lsn) => Math.Min(lsn, database.AppliedLsn);
 
-    private void ForgetEnded()
+    private void NoteEnded()
     {
-        for (int i = open.Count - 1; i >= 0; i--)
+        foreach ((Transaction transaction, Dictionary<CatalogPart, bool> parts) in open)
         {
-            if (open[i].Transaction.EndLsn is { } lsn)
+            if (transaction.EndLsn is { } lsn)
             {
-                lastCommits[open[i].Part] = Math.Max(LastOf(open[i].Part), lsn);
-                open.RemoveAt(i);
+                open.Remove(transaction);
+                NoteCommit(lsn, parts);
             }
         }
 
         if (open.Count == 0)
         {
             given.Clear();
+        }
+    }
+
+    /// <param name="lsn">0 for a transaction that has stored nothing.</param>
+    private void NoteCommit(long lsn, Dictionary<CatalogPart, bool> parts)
+    {
+        if (lsn == 0)
+        {
+            return;
+        }
+
+        lastOfAll = Math.Max(Applied(lastOfAll), lsn);
+        foreach ((CatalogPart part, bool isExclusive) in parts)
+        {
+            (long exclusive, long any) = lastCommits.GetValueOrDefault(part);
+            lastCommits[part] = (Math.Max(Applied(exclusive), isExclusive ? lsn : 0), Math.Max(Applied(any), lsn));
+        }
+
+        if (lastCommits.Count > MostParts)
+        {
+            ForgetOlderHalf();
+        }
+    }
+
+    private void ForgetOlderHalf()
+    {
+        foreach ((CatalogPart part, (long _, long any)) in lastCommits.Where(entry => entry.Key != CatalogPart.Whole)
+            .OrderBy(entry => entry.Value.Any).Take(lastCommits.Count - (MostParts / 2)).ToArray())
+        {
+            lastForgotten = Math.Max(lastForgotten, any);
+            lastCommits.Remove(part);
         }
     }
 }

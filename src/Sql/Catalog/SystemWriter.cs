@@ -10,8 +10,12 @@ internal sealed class SystemWriter(Transaction transaction)
 {
     public Transaction Transaction => transaction;
 
+    /// <summary>Is told the space, and the row or its key, of each write. That includes the deletion of a row that is gone.</summary>
+    public Action<uint, ReadOnlyMemory<byte>>? Writing { get; init; }
+
     public void Insert(uint space, ReadOnlyMemory<byte> row)
     {
+        Writing?.Invoke(space, row);
         WriteResult result = transaction.Insert(space, row.Span);
         if (result.Outcome == WriteOutcome.Duplicate && NameIn(row.Span) is { } name)
         {
@@ -28,6 +32,7 @@ internal sealed class SystemWriter(Transaction transaction)
     {
         if (Lock(space, key))
         {
+            Writing?.Invoke(space, key);
             Check(transaction.Update(space, key.Span, row.Span));
         }
         else
@@ -39,6 +44,7 @@ internal sealed class SystemWriter(Transaction transaction)
     /// <summary>Deletes the row when it is there.</summary>
     public bool Delete(uint space, ReadOnlyMemory<byte> key)
     {
+        Writing?.Invoke(space, key);
         if (!Lock(space, key))
         {
             return false;

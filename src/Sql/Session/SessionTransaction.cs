@@ -28,6 +28,9 @@ internal sealed class SessionTransaction(
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
     private bool isStatementOpen;
+
+    /// <summary>The open statement was suspended. It does not see what the statements inside of it have written.</summary>
+    private bool isResumed;
     private bool hasCheckedMembers;
     private int channelsAtStatement;
 
@@ -151,7 +154,7 @@ internal sealed class SessionTransaction(
         Transaction current = Ensure();
         current.BeginStatement();
         channelsAtStatement = Channels.Mark;
-        isStatementOpen = true;
+        (isStatementOpen, isResumed) = (true, false);
         if (engine.IsStandby)
         {
             // definitions change without locks here: the statement keeps to those of its rows
@@ -223,7 +226,7 @@ internal sealed class SessionTransaction(
         {
             Storage!.Resume();
             Elsewhere?.Resume();
-            (isStatementOpen, (WaitsForOwners, channelsAtStatement)) = (true, suspended.Pop());
+            (isStatementOpen, isResumed, (WaitsForOwners, channelsAtStatement)) = (true, true, suspended.Pop());
         }
     }
 
@@ -258,9 +261,13 @@ internal sealed class SessionTransaction(
                 return shared;
             }
 
-            return changes.Own is { } loaded && loaded.SchemaVersion == version ? loaded : LoadOwn();
+            return changes.Own is { } loaded && loaded.SchemaVersion == version && !IsOutdated(loaded, current) ? loaded : LoadOwn();
         }
     }
+
+    /// <summary>True when a load would show more of other transactions' DDL. Not all DDL changes the version of the spaces.</summary>
+    private bool IsOutdated(CatalogState own, Transaction current) =>
+        own.Lsn < engine.State.Lsn && (!current.HasView || own.Lsn < current.ViewLsn) && !(isStatementOpen && isResumed);
 
     private CatalogState LoadOwn()
     {

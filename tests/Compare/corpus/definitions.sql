@@ -122,3 +122,14 @@ rollback;
 select * from _d;
 drop {{function if exists nosuch(int)|type if exists nosuch|trigger if exists nosuch on _d|materialized view if exists nosuch}};
 drop table _d;
+
+-- the sequence of a serial column, in another table's default
+create table d_counted (id serial);
+create table d_borrower (id int default nextval('d_counted_id_seq'));
+drop table d_counted;
+begin; drop table d_borrower, d_counted; rollback;
+begin; drop table d_counted, d_borrower; rollback;
+drop table d_counted cascade;
+select count(*) from pg_attrdef where adrelid = 'd_borrower'::regclass;
+drop table d_borrower;
+select quote_ident('no$'), format('%I', 'a$1');

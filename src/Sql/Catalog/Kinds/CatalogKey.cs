@@ -4,7 +4,7 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The table of the SQL catalog's keys in <c>_schema</c>, each with the way its rows are loaded.
+/// The table of the SQL catalog's keys in <c>_schema</c>, each with the object that its rows define and the way they are loaded.
 ///
 /// 1. A key is spelled here and nowhere else. It belongs to a <see cref="CatalogKind"/> or to <see cref="OfNoKind"/>.
 /// 2. Every key is in <see cref="KeyFamily.Catalog"/>, so its rows are replicated and backed up.
@@ -15,45 +15,55 @@ internal sealed class CatalogKey
     private static readonly List<CatalogKey> Keys = [];
 
     private readonly Loader? load;
+    private readonly Subject? subject;
 
+    /// <param name="subject">Null for rows that define no object, or are written only together with others that do.</param>
     /// <param name="load">Null for rows that are no part of a <see cref="CatalogSnapshot"/>.</param>
-    private CatalogKey(string prefix, Loader? load = null)
+    private CatalogKey(string prefix, Subject? subject = null, Loader? load = null)
     {
-        (Prefix, this.load) = (prefix, load);
+        (Prefix, this.subject, this.load) = (prefix, subject, load);
         Keys.Add(this);
     }
 
     private delegate void Loader(LoadedRows rows, ref KeyedRow row);
 
-    public static CatalogKey Table { get; } = new("sql:table:", (rows, ref row) => rows.AddTable(ref row));
+    /// <param name="suffix">The row's key without its prefix.</param>
+    private delegate uint Subject(string suffix, CatalogSnapshot catalog);
 
-    public static CatalogKey Name { get; } = new("sql:name:", (rows, ref row) => rows.Namespaces.AddName(row.Id, ref row.Value));
+    public static CatalogKey Table { get; } = new("sql:table:", ById(CatalogOids.Table), (rows, ref row) => rows.AddTable(ref row));
 
-    public static CatalogKey WidenedColumn { get; } = new("sql:wide:", (rows, ref row) => rows.WidenedKeys.Add(row.Key));
+    public static CatalogKey Name { get; } =
+        new("sql:name:", ById(oid => oid), (rows, ref row) => rows.Namespaces.AddName(row.Id, ref row.Value));
 
-    public static CatalogKey View { get; } = new("sql:view:", (rows, ref row) => rows.AddView(ref row));
+    public static CatalogKey WidenedColumn { get; } = new("sql:wide:", null, (rows, ref row) => rows.WidenedKeys.Add(row.Key));
 
-    public static CatalogKey SequenceColumn { get; } = new("sql:sequence:", (rows, ref row) => rows.AddSequenceColumn(ref row));
+    public static CatalogKey View { get; } = new("sql:view:", ViewNamed, (rows, ref row) => rows.AddView(ref row));
+
+    public static CatalogKey SequenceColumn { get; } =
+        new("sql:sequence:", ById(CatalogOids.Sequence), (rows, ref row) => rows.AddSequenceColumn(ref row));
 
     public static CatalogKey SequenceOwner { get; } =
-        new("sql:sequence-owner:", (rows, ref row) => rows.SequenceOwners[row.Id] = row.Value.ReadUInt32());
+        new("sql:sequence-owner:", ById(CatalogOids.Sequence), (rows, ref row) => rows.SequenceOwners[row.Id] = row.Value.ReadUInt32());
 
-    public static CatalogKey SequenceNotes { get; } =
-        new("sql:sequence-notes:", (rows, ref row) => rows.SequenceNotes[row.Id] = Sql.SequenceNotes.Read(ref row.Value));
+    public static CatalogKey SequenceNotes { get; } = new(
+        "sql:sequence-notes:", ById(CatalogOids.Sequence),
+        (rows, ref row) => rows.SequenceNotes[row.Id] = Sql.SequenceNotes.Read(ref row.Value));
 
-    public static CatalogKey SequenceRestart { get; } = new("sql:sequence-restart:");
+    public static CatalogKey SequenceRestart { get; } = new("sql:sequence-restart:", ById(CatalogOids.Sequence));
 
-    public static CatalogKey Type { get; } = new("sql:type:", (rows, ref row) => rows.AddType(ref row));
+    public static CatalogKey Type { get; } = new("sql:type:", ById(TypeRow.OidOf), (rows, ref row) => rows.AddType(ref row));
 
-    public static CatalogKey Function { get; } = new("sql:routine:f", (rows, ref row) => rows.AddRoutine(ref row, StoredFunction.Read));
+    public static CatalogKey Function { get; } =
+        new("sql:routine:f", ById(CatalogOids.Routine), (rows, ref row) => rows.AddRoutine(ref row, StoredFunction.Read));
 
-    public static CatalogKey Trigger { get; } = new("sql:routine:t", (rows, ref row) => rows.AddRoutine(ref row, StoredTrigger.Read));
+    public static CatalogKey Trigger { get; } =
+        new("sql:routine:t", RelationOfTrigger, (rows, ref row) => rows.AddRoutine(ref row, StoredTrigger.Read));
 
     public static CatalogKey Schema { get; } =
-        new("sql:schema:", (rows, ref row) => rows.Namespaces.Add(SchemaDef.Read(row.Id, ref row.Value)));
+        new("sql:schema:", ById(oid => oid), (rows, ref row) => rows.Namespaces.Add(SchemaDef.Read(row.Id, ref row.Value)));
 
     public static CatalogKey Database { get; } =
-        new("sql:database:", (rows, ref row) => rows.Namespaces.Add(DatabaseDef.Read(row.Id, ref row.Value)));
+        new("sql:database:", ById(oid => oid), (rows, ref row) => rows.Namespaces.Add(DatabaseDef.Read(row.Id, ref row.Value)));
 
     /// <summary><see cref="UserCatalog"/> loads these rows.</summary>
     public static CatalogKey User { get; } = new("sql:user:");
@@ -109,5 +119,19 @@ internal sealed class CatalogKey
 
     public void Load(LoadedRows rows, ref KeyedRow row) => load?.Invoke(rows, ref row);
 
+    /// <summary>The oid of the object that the row with this key belongs to; 0 when the catalog has none.</summary>
+    public uint SubjectOf(string key, CatalogSnapshot catalog) => subject?.Invoke(key[Prefix.Length..], catalog) ?? 0;
+
     public override string ToString() => Prefix;
+
+    private static Subject ById(Func<uint, uint> oidOf) => (suffix, _) => oidOf(uint.Parse(suffix, CultureInfo.InvariantCulture));
+
+    private static uint ViewNamed(string stored, CatalogSnapshot catalog) =>
+        catalog.AllRelations.FirstOrDefault(relation => relation is ViewDef && relation.StoredName == stored)?.Oid ?? 0;
+
+    private static uint RelationOfTrigger(string suffix, CatalogSnapshot catalog)
+    {
+        uint id = uint.Parse(suffix, CultureInfo.InvariantCulture);
+        return catalog.StoredRoutines.Triggers.FirstOrDefault(trigger => trigger.Id == id)?.RelationOid ?? 0;
+    }
 }

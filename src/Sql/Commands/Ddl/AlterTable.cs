@@ -48,7 +48,7 @@ internal sealed partial class AlterTable
                 SequenceDdl.Alter(context, sequence, statement.Actions);
                 break;
             default:
-                TableDef table = context.Table(statement.Name, CommandOf(statement.Actions));
+                TableDef table = context.TableToChange(statement.Name, CommandOf(statement.Actions));
                 if (!PartitionAlter.TryRun(context, table, statement))
                 {
                     context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);

@@ -53,7 +53,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         BuildDraft(SpaceRows.Index(
             table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
         CatchUp(context);
-        firstLock.Take(context, table.SpaceId, definition.IsComputed ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
+        firstLock.Take(context, table, definition.IsComputed ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
         if (!definition.IsComputed || context.IsSpread(table))
         {
             IndexDdl.Create(context, statement);
@@ -107,7 +107,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         }
 
         isFilled = true;
-        lastLock.Take(context, table.SpaceId, TableLockMode.Exclusive);
+        lastLock.Take(context, table, TableLockMode.Exclusive);
         if (hasMoved || context.IsSpread(table))
         {
             hasMoved = true;

@@ -103,16 +103,16 @@ internal sealed partial class DdlContext
     // ---- rows
 
     /// <summary>Writes a schema.</summary>
-    public void PutSchema(SchemaDef schema) => PutNamespace(schema.Database, SchemaDef.Key(schema.Oid), schema.ToRow());
+    public void PutSchema(SchemaDef schema) => PutNamespace(SchemaDef.Key(schema.Oid), schema.ToRow());
 
     /// <summary>Writes a database.</summary>
-    public void PutDatabase(DatabaseDef database) => PutNamespace(database.Oid, DatabaseDef.Key(database.Oid), database.ToRow());
+    public void PutDatabase(DatabaseDef database) => PutNamespace(DatabaseDef.Key(database.Oid), database.ToRow());
 
     /// <summary>Writes or, without a row, deletes a schema or a database, and loads the catalog anew.</summary>
-    public void PutNamespace(uint database, string key, ReadOnlyMemory<byte> row)
+    public void PutNamespace(string key, ReadOnlyMemory<byte> row)
     {
         MemberVersions.Require(Transaction, CatalogKind.Schema.Feature);
-        LockPart(database);
+        LockCatalog();
         if (row.IsEmpty)
         {
             Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(key));
@@ -133,6 +133,7 @@ internal sealed partial class DdlContext
     public string PutName(uint relation, string name, SchemaDef? schema = null)
     {
         schema ??= SchemaOf(relation);
+        Locks.Exclude(CatalogPart.Name(schema.Oid, name));
         string stored = StoredNames.Choose(Catalog, schema, name, relation);
         if (schema.Oid != CatalogOids.Public || stored != name)
         {
@@ -158,7 +159,9 @@ internal sealed partial class DdlContext
     /// <summary>Writes the row of <c>_pico_index</c>, whose names are unique in the cluster.</summary>
     public void PutPicoIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns)
     {
-        string stored = StoredNames.Choose(Catalog, SchemaOf(CatalogOids.Table(spaceId)), name, spaceId);
+        SchemaDef schema = SchemaOf(CatalogOids.Table(spaceId));
+        Locks.Exclude(CatalogPart.Name(schema.Oid, name));
+        string stored = StoredNames.Choose(Catalog, schema, name, spaceId);
         Writer.Put(State.SystemSpace(PicoSystemTables.Index), RowBuilder.Key(spaceId, id), PicoRows.Index(spaceId, id, stored, isUnique, parts, columns));
     }
 

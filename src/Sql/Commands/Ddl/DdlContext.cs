@@ -10,12 +10,19 @@ internal sealed partial class DdlContext
 {
     private readonly Func<CatalogState> reload;
     private readonly Dictionary<Version, bool> knownVersions = [];
+    private int writesAtLoad = -1;
 
     /// <param name="reload">Loads the catalog anew, with what this statement wrote.</param>
-    public DdlContext(Transaction transaction, CatalogState state, UserEntry user, EvaluationContext evaluation, Func<CatalogState> reload)
+    public DdlContext(
+        Transaction transaction, CatalogState state, UserEntry user, EvaluationContext evaluation, CatalogWriters writers,
+        Func<CatalogState> reload)
     {
-        Transaction = transaction;
-        Writer = new SystemWriter(transaction) { RootOf = space => Catalog.PartitionOf(Catalog.FindTableBySpace(space))?.Root.Table.SpaceId };
+        Locks = new StatementLocks(transaction, state, writers);
+        Writer = new SystemWriter(transaction)
+        {
+            RootOf = space => Catalog.PartitionOf(Catalog.FindTableBySpace(space))?.Root.Table.SpaceId,
+            Writing = Locks.Written.Note,
+        };
         State = state;
         User = user;
         Gate = new AccessGate(state.Users, user);
@@ -24,7 +31,7 @@ internal sealed partial class DdlContext
         this.reload = reload;
     }
 
-    public Transaction Transaction { get; }
+    public Transaction Transaction => Writer.Transaction;
 
     public SystemWriter Writer { get; }
 
@@ -54,10 +61,7 @@ internal sealed partial class DdlContext
 
     public required Action<string, string> Notice { get; init; }
 
-    public required CatalogWriters Writers { get; init; }
-
-    /// <summary>The statement changes only temporary tables that depend on no other object.</summary>
-    public bool IsPrivate { get; set; }
+    public StatementLocks Locks { get; }
 
     /// <summary>Null outside of a session.</summary>
     public ISpreadStatements? Spread { get; init; }
@@ -123,7 +127,23 @@ internal sealed partial class DdlContext
         ? isKnown
         : knownVersions[feature.Since] = MemberVersions.Know(Transaction, feature);
 
-    public void Reload() => State = Seen(reload());
+    public void Reload() => (State, writesAtLoad) = (Seen(reload()), Transaction.WriteCount);
+
+    /// <summary>Every statement that changes the catalog ends with this. See <see cref="StatementLocks.LockChanges"/>.</summary>
+    public void LockChanges()
+    {
+        if (Locks.Written.IsEmpty)
+        {
+            return;
+        }
+
+        if (Transaction.WriteCount != writesAtLoad)
+        {
+            Reload();
+        }
+
+        Locks.LockChanges(State);
+    }
 
     public void Audit(string title, AuditSeverity severity, string message, params (string Name, string Value)[] fields) =>
         AuditedChanges.Add(new AuditEvent(title, severity, Initiator, message) { Fields = fields });
@@ -193,6 +213,14 @@ internal sealed partial class DdlContext
             default:
                 throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a table", position: name.Position);
         }
+    }
+
+    /// <summary>As <see cref="Table"/>, and keeps other DDL from the table.</summary>
+    public TableDef TableToChange(ObjectName name, AccessCommand command)
+    {
+        TableDef table = Table(name, command);
+        LockDefinition(table);
+        return table;
     }
 
     /// <summary>0A000 while a member would take a table of this name for one of the system's.</summary>
@@ -276,7 +304,7 @@ internal sealed partial class DdlContext
     public uint NewCountedIds(IdKind kind, string counter, int count, uint highest = 0)
     {
         LockCatalog();
-        uint first = Writers.Reserve(kind, count, _ => Math.Max(highest, Transaction.ReadCounter(counter)));
+        uint first = Locks.Writers.Reserve(kind, count, _ => Math.Max(highest, Transaction.ReadCounter(counter)));
         SystemWriter.Check(Transaction.RaiseCounter(counter, first + (uint)count - 1));
         return first;
     }
@@ -286,38 +314,20 @@ internal sealed partial class DdlContext
     public uint NewId(IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids, uint first = 1)
     {
         LockCatalog();
-        return Writers.Reserve(kind, 1, newest => ids(Catalog).Concat(ids(newest)).Append(first - 1).Max());
+        return Locks.Writers.Reserve(kind, 1, newest => ids(Catalog).Concat(ids(newest)).Append(first - 1).Max());
     }
 
-    /// <summary>Makes other DDL in the database wait until this transaction ends, unless the statement <see cref="IsPrivate"/>.</summary>
-    public void LockCatalog() => LockPart(IsPrivate ? CatalogWriters.Private : Catalog.Path.Database);
+    /// <summary>Keeps restores, changes of databases and the bucket mover out until this transaction ends.</summary>
+    public void LockCatalog() => Locks.Share(CatalogPart.Whole);
 
     /// <summary>Makes all other DDL wait until this transaction ends.</summary>
-    public void LockWholeCatalog() => LockPart(CatalogWriters.Whole);
+    public void LockWholeCatalog() => Locks.Exclude(CatalogPart.Whole);
 
-    /// <summary>
-    /// Takes one of the <see cref="CatalogLocks"/>. If others have changed that part since the catalog was read, the statement runs again,
-    /// or gets 40001 above READ COMMITTED.
-    /// </summary>
-    /// <param name="part">A database's oid, or a constant of <see cref="CatalogWriters"/>.</param>
-    public void LockPart(uint part)
+    /// <summary>Call this before work on a table's rows, so that a wait for other DDL does not waste that work.</summary>
+    public void LockDefinition(TableDef table)
     {
-        Task? wait = part == CatalogWriters.Whole
-            ? CatalogLocks.LockWhole(Transaction)
-            : CatalogLocks.LockPart(Transaction, part == CatalogWriters.Private ? null : part);
-        long changed = wait is null ? Writers.Enter(Transaction, part) : throw new LockWaitException(wait);
-        if (Transaction.KeepsView && Transaction.ViewLsn < changed)
-        {
-            throw new DbException(
-                SqlStates.SerializationFailure, "could not serialize access due to concurrent update",
-                "Another transaction has changed the database's definitions.", "run the transaction again");
-        }
-
-        if (State.Lsn < changed || (Transaction.HasView && Transaction.ViewLsn < changed))
-        {
-            Writers.Refresh(changed);
-            throw new LockWaitException(Task.CompletedTask);
-        }
+        LockCatalog();
+        Locks.Exclude(CatalogPart.Definition((Catalog.PartitionOf(table)?.Root.Table ?? table).Oid));
     }
 
     // ---- rows kept beside the storage's

@@ -11,6 +11,9 @@ internal sealed class DdlRunner(
     IInstance instance, ISessionLogin login, ICommandTransaction transaction, EvaluationContext evaluation, OwnerRights ownerRights,
     PendingNotices notices, IStatementRights rights, ISpreadStatements spread, IStatementRunner runner)
 {
+    /// <summary>An error is taken for an effect of other DDL at most so many times.</summary>
+    private const int MostDoubts = 5;
+
     /// <summary>True once the session has run DDL, so it may have temporary objects.</summary>
     public bool HasRun { get; private set; }
 
@@ -31,6 +34,7 @@ internal sealed class DdlRunner(
         }
 
         HasRun = true;
+        int doubts = 0;
         while (true)
         {
             Transaction current = runner.BeginStatement();
@@ -48,7 +52,7 @@ internal sealed class DdlRunner(
             Task wait;
             try
             {
-                return RunOnce(current, statement, run);
+                return RunOnce(current, statement, run, ref doubts);
             }
             catch (LockWaitException blocked)
             {
@@ -98,16 +102,25 @@ internal sealed class DdlRunner(
         }
     }
 
-    private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run)
+    private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run, ref int doubts)
     {
         DdlContext context = MakeContext(current, statement);
-        context.IsPrivate = TemporaryChange.IsPrivate(statement, context);
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
         string tag;
-        using (ownerRights.Withhold())
+        try
         {
-            tag = run(context);
+            using (ownerRights.Withhold())
+            {
+                tag = run(context);
+            }
+
+            context.LockChanges();
+        }
+        catch (Exception error) when (MayComeFromOtherDdl(error) && ++doubts <= MostDoubts)
+        {
+            context.Locks.RepeatIfOutdated();
+            throw;
         }
 
         if (current.WriteCount > written)
@@ -127,6 +140,11 @@ internal sealed class DdlRunner(
         return tag;
     }
 
+    /// <summary>An object that another transaction creates or drops meanwhile causes errors about names, or breaks an assumption.</summary>
+    private static bool MayComeFromOtherDdl(Exception error) => error is DbException known
+        ? known.SqlState[..2] is "42" or "2B" or "3F" or "XX"
+        : error is not (LockWaitException or RowsElsewhereException or UnclaimedPlaceException or OperationCanceledException);
+
     /// <summary>True when default privileges apply. ALTER TABLE creates the sequences of new columns.</summary>
     private static bool MakesObjects(Statement statement) => statement
         is CreateTableStatement or CreateViewStatement or CreateSequenceStatement or CreateFunctionStatement or CreateProcedureStatement
@@ -142,12 +160,11 @@ internal sealed class DdlRunner(
     }
 
     private DdlContext MakeContext(Transaction current, Statement statement) =>
-        new(current, transaction.Catalog, rights.Actor, evaluation, () => Reload(current))
+        new(current, transaction.Catalog, rights.Actor, evaluation, instance.CatalogWriters, () => Reload(current))
         {
             Gate = AccessGate.For(statement, transaction.Users, rights.Actor),
             Initiator = login.Name,
             OwnSchema = login.OwnSchema,
-            Writers = instance.CatalogWriters,
             Tiers = instance.Tiers,
             HomeTier = instance.Tier,
             Shards = instance.Shards,

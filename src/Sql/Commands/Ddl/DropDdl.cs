@@ -22,7 +22,7 @@ internal static class DropDdl
         IEnumerable<ObjectName> names = statement.Names.Where((_, i) => !PartitionDdl.IsBelowOneOf(context, named[i], named));
         foreach (ObjectName name in names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
         {
-            One(context, statement, name);
+            One(context, statement, name, named);
             context.Reload();
         }
 
@@ -38,7 +38,8 @@ internal static class DropDdl
         _ => throw new DbException(SqlStates.FeatureNotSupported, $"DROP {kind.ToString().ToUpperInvariant()} is not supported"),
     };
 
-    private static void One(DdlContext context, DropStatement statement, ObjectName name)
+    /// <param name="named">All that the statement drops.</param>
+    private static void One(DdlContext context, DropStatement statement, ObjectName name, Relation?[] named)
     {
         if (statement.Kind == ObjectKind.Index)
         {
@@ -56,7 +57,7 @@ internal static class DropDdl
         switch (statement.Kind, relation)
         {
             case (ObjectKind.Table, TableDef):
-                DropTable(context, context.Table(name, AccessCommand.Drop), statement.IsCascade);
+                DropTable(context, context.TableToChange(name, AccessCommand.Drop), statement.IsCascade, named);
                 return;
             case (ObjectKind.View, ViewDef view):
                 context.Gate.Require(AccessCommand.Drop, view);
@@ -93,7 +94,7 @@ internal static class DropDdl
         switch (relation)
         {
             case TableDef table:
-                DropTable(context, table, isCascade: true);
+                DropTable(context, table, isCascade: true, [table]);
                 break;
             case ViewDef view:
                 DropView(context, view, isCascade: true);
@@ -104,17 +105,19 @@ internal static class DropDdl
         }
     }
 
-    private static void DropTable(DdlContext context, TableDef table, bool isCascade)
+    /// <param name="named">The tables that the statement drops. Their defaults may draw from each other's sequences.</param>
+    private static void DropTable(DdlContext context, TableDef table, bool isCascade, Relation?[] named)
     {
+        bool IsDropped(TableDef other) => named.Any(one => one?.Oid == other.Oid) || PartitionDdl.IsBelowOneOf(context, other, named);
         if (table.IsInTree)
         {
-            PartitionDdl.Release(context, table, isCascade, partition => DropSpace(context, partition, isCascade));
+            PartitionDdl.Release(context, table, isCascade, partition => DropSpace(context, partition, isCascade, IsDropped));
         }
 
-        DropSpace(context, context.Catalog.FindTableBySpace(table.SpaceId) ?? table, isCascade);
+        DropSpace(context, context.Catalog.FindTableBySpace(table.SpaceId) ?? table, isCascade, IsDropped);
     }
 
-    private static void DropSpace(DdlContext context, TableDef table, bool isCascade)
+    private static void DropSpace(DdlContext context, TableDef table, bool isCascade, Func<TableDef, bool> isDropped)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         KeyDependents.DropOfTable(context, table, isCascade);
@@ -123,11 +126,7 @@ internal static class DropDdl
         context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
         foreach (SequenceDef sequence in OwnedBy(context, table))
         {
-            if (isCascade)
-            {
-                SequenceDependents.Drop(context, sequence, isCascade, table.Oid);
-            }
-
+            SequenceDependents.Drop(context, sequence, isCascade, isDropped);
             SequenceDdl.Delete(context, sequence);
         }
 
@@ -205,6 +204,7 @@ internal static class DropDdl
         }
 
         context.Gate.Require(AccessCommand.DropIndex, table);
+        context.LockDefinition(table);
         PartitionIndexes.RequireOwn(context, table, index);
         if (index.IsPrimary)
         {

@@ -10,8 +10,7 @@ internal static class IndexDdl
 {
     public static void Create(DdlContext context, CreateIndexStatement statement)
     {
-        context.LockCatalog();
-        PartitionDdl.Lock(context, context.Table(statement.Table, AccessCommand.CreateIndex));
+        PartitionDdl.Lock(context, context.TableToChange(statement.Table, AccessCommand.CreateIndex));
         if (Check(context, statement) is not var (table, name, definition))
         {
             return;
@@ -136,6 +135,7 @@ internal static class IndexDdl
         foreach ((TableDef table, TableIndex index) in ToReindex(context.Catalog, statement))
         {
             context.Gate.Require(AccessCommand.CreateIndex, table);
+            context.LockDefinition(table);
             KeyFields.Refill(context, table, index);
             ExclusionDdl.CheckRows(context, table.SpaceId, index.Storage.Id);
         }

@@ -11,7 +11,7 @@ internal static class KeyDependents
     /// <summary>Tables that one statement drops may refer to each other.</summary>
     public static void DropAmong(DdlContext context, IReadOnlyList<ObjectName> names)
     {
-        TableDef[] tables = [.. names.Where(name => context.Find(name) is TableDef { HasKeys: true }).Select(name => context.Table(name, AccessCommand.Drop)).Distinct()];
+        TableDef[] tables = [.. names.Where(name => context.Find(name) is TableDef { HasKeys: true }).Select(name => context.TableToChange(name, AccessCommand.Drop)).Distinct()];
         HashSet<uint> spaces = [.. tables.Select(table => table.SpaceId)];
         foreach (ForeignKey key in tables.SelectMany(table => table.ForeignKeys).Where(key => spaces.Contains(key.ParentSpace)))
         {
@@ -84,11 +84,7 @@ internal static class KeyDependents
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         ForeignKeyDdl.RequireKnown(context.Transaction, table);
-        if (!context.Transaction.KeepsView && context.Writers.SchemaVersion != context.State.SchemaVersion
-            && !CatalogLocks.Holds(context.Transaction, context.Catalog.Path.Database) && !context.Catalog.SchemaOf(table).IsTemporary)
-        {
-            throw new LockWaitException(Task.CompletedTask);
-        }
+        context.Locks.RequireNewest(table.Oid);
     }
 
     private static void DropOwn(DdlContext context, TableDef table, Func<ForeignKey, bool> isConcerned)

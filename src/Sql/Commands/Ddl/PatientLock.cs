@@ -13,19 +13,19 @@ internal sealed class PatientLock
     /// <summary>It doubles after each failure, so that the request succeeds at last among longer transactions.</summary>
     private TimeSpan patience = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Returns when the table and the catalog are locked, and throws <see cref="LockWaitException"/> otherwise.</summary>
-    public void Take(DdlContext context, uint spaceId, TableLockMode mode)
+    /// <summary>Returns when the table and its definition are locked, and throws <see cref="LockWaitException"/> otherwise.</summary>
+    public void Take(DdlContext context, TableDef table, TableLockMode mode)
     {
-        if (!hasWaitedForHolders && context.Transaction.WaitForHolders(spaceId, mode) is { } holders)
+        if (!hasWaitedForHolders && context.Transaction.WaitForHolders(table.SpaceId, mode) is { } holders)
         {
             hasWaitedForHolders = true;
             throw new LockWaitException(holders);
         }
 
-        // The catalog's lock comes after that wait, so that other DDL goes on meanwhile.
-        context.LockCatalog();
+        // The definition's lock comes after that wait, so that other DDL goes on meanwhile.
+        context.LockDefinition(table);
         hasWaitedForHolders = false;
-        if (context.Transaction.LockTable(spaceId, mode).Wait is { } wait)
+        if (context.Transaction.LockTable(table.SpaceId, mode).Wait is { } wait)
         {
             Task end = WaitAtMostAsync(wait, patience, context.Evaluation.Time);
             patience *= 2;

@@ -177,8 +177,7 @@ internal static class PolicyDdl
 
     private static TableDef Begin(DdlContext context, ObjectName name)
     {
-        context.LockCatalog();
-        TableDef table = context.Table(name, AccessCommand.ChangePolicies);
+        TableDef table = context.TableToChange(name, AccessCommand.ChangePolicies);
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         return table;
     }

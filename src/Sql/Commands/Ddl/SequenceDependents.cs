@@ -7,8 +7,8 @@ namespace Picodata.Sql.Commands;
 internal static class SequenceDependents
 {
     /// <summary>Before the sequence goes: they go too with CASCADE, else 2BP01.</summary>
-    /// <param name="dropped">Oid of a table that goes with it; 0 for none.</param>
-    public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, uint dropped = 0)
+    /// <param name="isDropped">True for the tables that go with it.</param>
+    public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, Func<TableDef, bool>? isDropped = null)
     {
         string what = $"sequence {sequence.Name}";
         foreach (uint oid in context.Catalog.Relations.Where(relation => relation is ViewDef view && Names(context, view.Text, sequence)).Select(view => view.Oid).ToArray())
@@ -21,8 +21,9 @@ internal static class SequenceDependents
             }
         }
 
-        foreach (TableDef found in context.Catalog.Relations.OfType<TableDef>().Where(table => table.Oid != dropped
-            && table.Columns.Select(column => column.DefaultText).Concat(table.Checks.Select(check => check.Text)).Any(text => Names(context, text, sequence))))
+        foreach (TableDef found in context.Catalog.Relations.OfType<TableDef>().Where(table =>
+            table.Columns.Select(column => column.DefaultText).Concat(table.Checks.Select(check => check.Text)).Any(text => Names(context, text, sequence))
+            && isDropped?.Invoke(table) != true).ToArray())
         {
             // the statement may have changed it already
             context.Reload();

@@ -93,7 +93,7 @@ internal sealed class TableCommands(
             if (drop.Names is [var name] && context.Catalog.FindIndex(name.Schema, name.Name) is var (table, _))
             {
                 context.Gate.Require(AccessCommand.DropIndex, table);
-                patient.Take(context, table.SpaceId, TableLockMode.Exclusive);
+                patient.Take(context, table, TableLockMode.Exclusive);
             }
 
             return DropDdl.Run(context, drop);

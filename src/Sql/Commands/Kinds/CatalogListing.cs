@@ -6,24 +6,30 @@ namespace Picodata.Sql.Commands;
 internal sealed class CatalogListing
 {
     private readonly CatalogSnapshot catalog;
-    private readonly UserCatalog users;
+    private readonly IReadOnlySet<uint>? chosen;
     private readonly List<CatalogObject> objects = [];
     private readonly Dictionary<uint, CatalogObject> wholes = [];
 
-    private CatalogListing(CatalogState state) => (catalog, users) = (state.Catalog, state.Users);
+    private CatalogListing(CatalogSnapshot catalog, IReadOnlySet<uint>? chosen)
+    {
+        (this.catalog, this.chosen) = (catalog, chosen);
+        foreach (KindRules rules in KindRules.All)
+        {
+            rules.List(catalog, this);
+        }
+    }
 
     /// <summary>An object comes before its parts.</summary>
     public static IReadOnlyList<CatalogObject> Of(CatalogState state)
     {
-        var listing = new CatalogListing(state);
-        foreach (KindRules rules in KindRules.All)
-        {
-            rules.List(state.Catalog, listing);
-        }
-
-        listing.AddUsers();
+        var listing = new CatalogListing(state.Catalog, null);
+        listing.AddUsers(state.Users);
         return listing.objects;
     }
+
+    /// <summary>Only the objects with these oids, temporary ones too, each before its parts. Privileges are left out.</summary>
+    public static IReadOnlyList<CatalogObject> Of(CatalogSnapshot catalog, IReadOnlySet<uint> oids) =>
+        new CatalogListing(catalog, oids).objects;
 
     /// <summary>
     /// The object that defines a type: an array has that of its elements, a row type its relation. 0 for a built-in type.
@@ -40,8 +46,13 @@ internal sealed class CatalogListing
         (schema.Database == DatabaseDef.FirstOid ? "" : CatalogLoader.Quote(all.FindDatabase(schema.Database)!.Name) + ".")
         + CatalogLoader.Quote(schema.Name);
 
-    /// <summary>False for a temporary schema and a schema of the system, whose objects are not listed.</summary>
-    public bool Has(uint schemaOid) => wholes.ContainsKey(schemaOid);
+    public bool Wants(DatabaseDef database) => chosen?.Contains(database.Oid) ?? true;
+
+    public bool Wants(SchemaDef schema) => !schema.IsSystem && (chosen?.Contains(schema.Oid) ?? !schema.IsTemporary);
+
+    /// <summary>Whether to list an object of a schema. The schemas were listed first.</summary>
+    public bool Wants(uint oid, uint schemaOid) =>
+        chosen is null ? wholes.ContainsKey(schemaOid) : chosen.Contains(oid) && catalog.FindSchema(schemaOid) is { IsSystem: false };
 
     public CatalogObject Member(CatalogKind kind, uint oid, uint schemaOid, string name, object definition)
     {
@@ -95,7 +106,7 @@ internal sealed class CatalogListing
         _ => 0,
     };
 
-    private void AddUsers()
+    private void AddUsers(UserCatalog users)
     {
         foreach (UserEntry user in users.Users)
         {

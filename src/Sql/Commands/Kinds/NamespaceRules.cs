@@ -11,7 +11,7 @@ internal sealed class DatabaseKindRules : KindRules<DatabaseDef>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (DatabaseDef database in catalog.Namespaces.Databases)
+        foreach (DatabaseDef database in catalog.Namespaces.Databases.Where(listing.Wants))
         {
             string name = CatalogLoader.Quote(database.Name);
             listing.Add(new(CatalogKind.Database, name) { Oid = database.Oid, OwnName = database.Name, Definition = database });
@@ -53,7 +53,7 @@ internal sealed class SchemaKindRules : KindRules<SchemaDef>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (SchemaDef schema in catalog.Namespaces.Schemas.Where(schema => !schema.IsSystem && !schema.IsTemporary))
+        foreach (SchemaDef schema in catalog.Namespaces.Schemas.Where(listing.Wants))
         {
             string name = CatalogListing.NameOf(catalog.Namespaces, schema);
             listing.Add(new(CatalogKind.Schema, name) { Oid = schema.Oid, OwnName = schema.Name, Definition = schema });

@@ -10,7 +10,7 @@ internal abstract class RelationKindRules<T> : KindRules<T>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (T relation in catalog.AllRelations.OfType<T>().Where(relation => listing.Has(relation.SchemaOid)).OrderBy(one => one.Oid))
+        foreach (T relation in catalog.AllRelations.OfType<T>().Where(one => listing.Wants(one.Oid, one.SchemaOid)).OrderBy(one => one.Oid))
         {
             CatalogObject whole = Add(listing, relation);
             foreach (StoredTrigger trigger in catalog.StoredRoutines.TriggersOf(relation.Oid))

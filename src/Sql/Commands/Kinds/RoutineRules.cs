@@ -7,7 +7,7 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (StoredFunction function in catalog.StoredRoutines.Functions.Where(function => listing.Has(function.SchemaOid)))
+        foreach (StoredFunction function in catalog.StoredRoutines.Functions.Where(one => listing.Wants(one.Oid, one.SchemaOid)))
         {
             CatalogObject member = listing.Member(function.Kind, function.Oid, function.SchemaOid, function.Name, function);
             listing.Add(member with
@@ -59,7 +59,7 @@ internal sealed class ProcedureKindRules : KindRules<RoutineDef>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (RoutineDef routine in catalog.AllRoutines.Where(routine => listing.Has(routine.Schema.Oid)))
+        foreach (RoutineDef routine in catalog.AllRoutines.Where(routine => listing.Wants(routine.Oid, routine.Schema.Oid)))
         {
             listing.Add(listing.Member(CatalogKind.Procedure, routine.Oid, routine.Schema.Oid, routine.Name, routine));
         }

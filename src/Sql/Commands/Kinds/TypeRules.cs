@@ -11,7 +11,7 @@ internal sealed class TypeKindRules : KindRules<UserType>
 
     public override void List(CatalogSnapshot catalog, CatalogListing listing)
     {
-        foreach (UserType type in catalog.Types.All.Where(type => listing.Has(type.Row.SchemaOid)))
+        foreach (UserType type in catalog.Types.All.Where(type => listing.Wants(type.Type.Oid, type.Row.SchemaOid)))
         {
             TypeRow row = type.Row;
             CatalogObject whole = listing.Add(listing.Member(row.CatalogKind, type.Type.Oid, row.SchemaOid, row.Name, type) with

@@ -59,7 +59,7 @@ internal static class DefaultPrivilegeDdl
     {
         context.Reload();
         bool hasChanged = false;
-        foreach ((string type, uint schema, AccessObject made) in MadeSince(before, context.Catalog).Where(one => IsOwn(one.Schema)))
+        foreach ((string type, uint schema, AccessObject made) in Made(before, context.Catalog, context.Locks.Changed(context.State)))
         {
             foreach (PrivilegeEntry entry in context.State.Users.Defaults.Where(
                 entry => entry.ObjectType == type && DefaultPrivileges.OwnerOf(entry) == made.Owner)
@@ -72,10 +72,6 @@ internal static class DefaultPrivilegeDdl
         }
 
         return hasChanged;
-
-        // Other sessions may have created temporary tables meanwhile, and anything if the statement has not locked the database.
-        bool IsOwn(uint schema) => schema == context.OwnSchema?.Oid
-            || (CatalogLocks.Holds(context.Transaction, before.Database.Oid) && context.Catalog.FindSchema(schema)?.IsTemporary != true);
     }
 
     /// <summary>Removes what was said of a schema or a database that is dropped.</summary>
@@ -104,16 +100,18 @@ internal static class DefaultPrivilegeDdl
         }
     }
 
-    private static IEnumerable<(string Type, uint Schema, AccessObject Made)> MadeSince(CatalogSnapshot before, CatalogSnapshot now) =>
+    /// <param name="own">What the statement has written. Other sessions may have created objects meanwhile.</param>
+    private static IEnumerable<(string Type, uint Schema, AccessObject Made)> Made(
+        CatalogSnapshot before, CatalogSnapshot now, HashSet<uint> own) =>
     [
-        .. now.Relations.Where(relation => before.FindRelation(relation.Oid) is null && !NumbersHidden(now, relation))
+        .. now.Relations.Where(one => own.Contains(one.Oid) && before.FindRelation(one.Oid) is null && !NumbersHidden(now, one))
             .Select(relation => (relation is SequenceDef ? DefaultPrivileges.Sequences : DefaultPrivileges.Tables, relation.SchemaOid,
                 AccessObject.Of(relation))),
-        .. now.StoredFunctions.Where(function => before.StoredRoutines.Find(function.Oid) is null).Select(
+        .. now.StoredFunctions.Where(function => own.Contains(function.Oid) && before.StoredRoutines.Find(function.Oid) is null).Select(
             function => (DefaultPrivileges.Routines, function.SchemaOid, function.AsObject)),
-        .. now.Routines.Where(routine => before.RoutineIn(routine.Schema.Oid, routine.Name) is null).Select(
+        .. now.Routines.Where(routine => own.Contains(routine.Oid) && before.RoutineIn(routine.Schema.Oid, routine.Name) is null).Select(
             routine => (DefaultPrivileges.Routines, routine.Schema.Oid, AccessObject.Of(routine))),
-        .. now.Schemas.Where(schema => !schema.IsTemporary && before.FindSchema(schema.Oid) is null).Select(
+        .. now.Schemas.Where(schema => own.Contains(schema.Oid) && !schema.IsTemporary && before.FindSchema(schema.Oid) is null).Select(
             schema => (DefaultPrivileges.Schemas, 0u, AccessObject.Of(schema))),
     ];
 

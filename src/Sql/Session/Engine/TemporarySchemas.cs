@@ -177,6 +177,7 @@ internal sealed class TemporarySchemas(
             SchemaDdl.Delete(context, schema);
         }
 
+        context.LockChanges();
         transaction.EndStatement();
         long number = transaction.Commit();
         committed.MarkChanged();
@@ -191,14 +192,13 @@ internal sealed class TemporarySchemas(
     {
         CatalogState now = committed.Load(transaction);
         var evaluation = new EvaluationContext(new TypeContext()) { Time = time, Cancel = closing.Token };
-        return new DdlContext(transaction, now, now.Users.Find(UserCatalog.Admin)!, evaluation, () =>
+        return new DdlContext(transaction, now, now.Users.Find(UserCatalog.Admin)!, evaluation, committed.Writers, () =>
         {
             transaction.EndStatement();
             transaction.BeginStatement();
             return committed.Load(transaction);
         })
         {
-            Writers = committed.Writers,
             Tiers = committed.Tiers,
             HomeTier = options.Tier,
             Notice = (_, _) => { },

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.SchemaChanges;
 
-/// <summary>DDL in another database, and DDL of plain temporary tables, neither waits nor conflicts.</summary>
+/// <summary>DDL on unrelated objects neither waits nor conflicts.</summary>
 public sealed class ConcurrentDdlTests
 {
     /// <summary>One object of each kind that is numbered across databases.</summary>
@@ -18,6 +18,19 @@ public sealed class ConcurrentDdlTests
         create procedure jobs.add() language sql as $$ insert into jobs.job (mood) values ('a') $$;
         insert into jobs.job (mood) values ('b')
         """;
+
+    /// <summary>Two sessions put their own letters for the <c>#</c>. Both build on one type and one function.</summary>
+    private static readonly string[] Steps =
+    [
+        "create type mood_# as enum ('x')", "create table job_# (id serial primary key, mood mood_#, kind common, n int default one())",
+        "create index on job_# (n)", "alter table job_# rename n to m", "create view every_# as select * from job_#",
+        "create table step_# (job int references job_#, k int) partition by list (k)", "create table rest_# partition of step_# default",
+        "create function keep_#() returns trigger language plpgsql as $$ begin return new; end $$",
+        "create trigger keep before insert on job_# for each row execute function keep_#()",
+        "create policy mine on job_# using (m = one())",
+        "create sequence numbers_#", "comment on table job_# is 'jobs'", "create schema own_#", "alter sequence numbers_# set schema own_#",
+        "drop table step_#", "drop schema own_# cascade", "insert into job_# (mood, kind) values ('x', 'c')",
+    ];
 
     [Theory]
     [InlineData("read committed", true)]
@@ -59,20 +72,55 @@ public sealed class ConcurrentDdlTests
         Assert.Equal("true", await s.A.LinesAsync($"select ('later'::regclass::oid > {gone})::text"));
     }
 
+    [Theory]
+    [InlineData("read committed", true)]
+    [InlineData("read committed", false)]
+    [InlineData("repeatable read", true)]
+    [InlineData("serializable", false)]
+    public async Task Migrations_of_one_schema_run_side_by_side(string isolation, bool firstEndsFirst)
+    {
+        await using Sessions s = await Sessions.OpenAsync(1);
+        await s.A.RunAsync("create type common as enum ('c'); create function one() returns int language sql as 'select 1'");
+        await s.A.RunAsync($"set lock_timeout = 1; begin isolation level {isolation}");
+        await s.B.RunAsync("set lock_timeout = 1; begin");
+        foreach (string step in Steps)
+        {
+            await s.A.RunAsync(step.Replace("#", "a"));
+            await s.B.RunAsync(step.Replace("#", "b"));
+        }
+
+        await (firstEndsFirst ? s.A : s.B).RunAsync("commit");
+        await (firstEndsFirst ? s.B : s.A).RunAsync("create table late (k serial); commit");
+
+        Assert.Equal("(1,x,c,1) (1,x,c,1)", await s.C.RunAsync(
+            "select id, mood::text, kind::text, m from every_a union all select id, mood::text, kind::text, m from every_b"));
+    }
+
     [Fact]
-    public async Task An_old_view_conflicts_only_with_its_own_database()
+    public async Task An_old_view_conflicts_only_with_related_changes()
     {
         await using Sessions s = await Sessions.OpenAsync(1);
         await using SqlClient neighbour = await NeighbourAsync(s);
         await s.A.RunAsync("begin isolation level repeatable read; select count(*) from t");
         await neighbour.RunAsync(Migration);
-        await s.B.RunAsync("create temp table scratch (k serial)");
+        await s.B.RunAsync("create temp table scratch (k serial); create table meanwhile (k serial); create view other as select 1");
         await s.A.RunAsync(Migration + "; commit");
 
         await s.A.RunAsync("begin isolation level repeatable read; select count(*) from t");
         await s.B.RunAsync("create view taken as select 1");
         await s.A.RunAsync("create temp table own (k int)");
         await Sessions.FailsAsync(s.A, "create table taken (k int)");
+    }
+
+    [Fact]
+    public async Task A_migration_sees_what_others_commit_meanwhile()
+    {
+        await using Sessions s = await Sessions.OpenAsync(1);
+        await s.A.RunAsync("create view answer as select 1 as n");
+        await s.A.RunAsync("begin; create table own (k int); select * from answer");
+        await s.B.RunAsync("create or replace view answer as select 2 as n");
+
+        Assert.Equal("(2)", await s.A.RunAsync("select * from answer"));
     }
 
     [Fact]

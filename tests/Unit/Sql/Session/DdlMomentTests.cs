@@ -33,10 +33,12 @@ public sealed class DdlMomentTests
         using (Transaction transaction = bench.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
         {
             DdlContext before = Begin(bench, transaction);
+            int start = transaction.Savepoint();
             await other.RunAsync(meanwhile);
             LockWaitException again = Assert.Throws<LockWaitException>(() => Run(before, statement));
             Assert.True(again.Wait.IsCompletedSuccessfully);
             transaction.RollbackStatement();
+            transaction.RollbackTo(start);
 
             DdlContext behind = Begin(bench, transaction);
             Assert.Equal(refusal, Record.Exception(() => Run(behind, statement)) is { } refused ? Assert.IsType<DbException>(refused).SqlState : null);
@@ -88,18 +90,33 @@ public sealed class DdlMomentTests
         Assert.Equal("(1,1,5)", await client.RunAsync("select * from t"));
     }
 
+    [Fact]
+    public async Task A_statement_counts_only_its_own_objects_as_changed()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var other = new SqlClient(bench.Session());
+        await other.RunAsync("create table t (k int primary key, v int)");
+        using Transaction transaction = bench.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        DdlContext context = Begin(bench, transaction);
+        await other.RunAsync("create table meanwhile (k int)");
+        Run(context, "alter table t add n int unique");
+
+        Assert.NotNull(context.Catalog.FindTable("meanwhile"));
+        Assert.Equal([context.Catalog.FindTable("t")!.Oid], context.Locks.Changed(context.State));
+    }
+
     private static DdlContext Begin(SqlBench bench, Transaction transaction)
     {
         transaction.BeginStatement();
         CatalogState state = bench.Engine.Load(transaction);
-        return new DdlContext(transaction, state, state.Users.Find("admin")!, new EvaluationContext(new TypeContext()), () =>
+        CatalogWriters writers = ((IInstance)bench.Engine).CatalogWriters;
+        return new DdlContext(transaction, state, state.Users.Find("admin")!, new EvaluationContext(new TypeContext()), writers, () =>
         {
             transaction.EndStatement();
             transaction.BeginStatement();
             return bench.Engine.Load(transaction);
         })
         {
-            Writers = ((IInstance)bench.Engine).CatalogWriters,
             Notice = (_, _) => { },
             Tiers = bench.Engine.Tiers,
             HomeTier = bench.Engine.Options.Tier,
@@ -116,5 +133,7 @@ public sealed class DdlMomentTests
         {
             CommentDdl.Run(context, (CommentStatement)SqlParser.ParseStatement(statement));
         }
+
+        context.LockChanges();
     }
 }

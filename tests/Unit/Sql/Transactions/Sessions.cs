@@ -49,12 +49,17 @@ internal sealed class Sessions(SpreadPlaces places) : IAsyncDisposable
     public async Task<Task<string>> BlockAsync(SqlClient client, string sql)
     {
         Task<string> running = client.RunAsync(sql);
+        Assert.True(await WaitsAsync(client, running, sql), $"did not wait: {sql}");
+        return running;
+    }
+
+    /// <summary>Comes back when a running statement waits for a lock, or has ended.</summary>
+    public async Task<bool> WaitsAsync(SqlClient client, Task running, string sql)
+    {
         string waiters = $"select count(*) from pg_stat_activity where wait_event_type = 'Lock' and pid = {client.ProcessId}";
         bool waits = false;
         await Poll.UntilAsync(async () => (waits = await All[^1].RunAsync(waiters) != "(0)") || running.IsCompleted, sql, pauseMs: 1);
-        Assert.True(waits, $"did not wait: {sql}");
-
-        return running;
+        return waits;
     }
 
     public async ValueTask DisposeAsync()

@@ -205,7 +205,7 @@ internal static class TriggerDdl
         context.LockCatalog();
         if (context.Find(name) is not ViewDef view)
         {
-            return context.Table(name, command);
+            return context.TableToChange(name, command);
         }
 
         context.Gate.Require(command, view);

@@ -158,7 +158,7 @@ internal static class DatabaseDdl
 
         context.DeletePrivileges("database", database.Oid);
         DefaultPrivilegeDdl.DeleteIn(context, database.Oid);
-        context.PutNamespace(database.Oid, DatabaseDef.Key(database.Oid), default);
+        context.PutNamespace(DatabaseDef.Key(database.Oid), default);
         context.Audit(CatalogKind.Database, "drop", "dropped", name);
     }
 }

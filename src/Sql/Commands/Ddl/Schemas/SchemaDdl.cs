@@ -155,7 +155,6 @@ internal static class SchemaDdl
             return;
         }
 
-        context.PutNamespace(
-            schema.Database, SchemaDef.Key(schema.Oid), schema.Oid == CatalogOids.Public ? (schema with { Name = "" }).ToRow() : default);
+        context.PutNamespace(SchemaDef.Key(schema.Oid), schema.Oid == CatalogOids.Public ? (schema with { Name = "" }).ToRow() : default);
     }
 }

@@ -158,8 +158,7 @@ internal static class TypeDdl
                     SqlStates.FeatureNotSupported, $"the row type of \"{relation.Name}\" is not supported in definitions of tables and types",
                     hint: "make a composite type with CREATE TYPE", position: written.Position);
             case { } defined:
-                context.LockPart(context.Catalog.Path.Database);
-                context.Writer.Lock(SystemSpaces.Schema, RowBuilder.Key(defined.Row.Key));
+                context.Locks.Share(CatalogPart.Definition(defined.Type.Oid));
                 break;
         }
 
