@@ -31,6 +31,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
     private BranchLocks? locks;
+    private FollowedDraft? draft;
     private int lastScan;
     private Guid preparedAs;
     private bool isOver;
@@ -258,6 +259,17 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         await WaitAcknowledgedAsync().ConfigureAwait(false);
     }
 
+    public async ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow)
+    {
+        if (draft is not { IsOver: false } || !draft.IndexRow.Span.SequenceEqual(indexRow.Span))
+        {
+            WithdrawDraft();
+            draft = database.AnnouncedIndexes.Begin(indexRow.Span);
+        }
+
+        await draft.WaitBuiltAsync(statement).ConfigureAwait(false);
+    }
+
     public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
     {
         int missing = new KeySearch(transaction, spaceId, indexId).FindMissingHere(keys.Span);
@@ -333,6 +345,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private ValueTask LeaveAsync()
     {
         adopting?.GiveUp();
+        WithdrawDraft();
         EndStatements();
         if (joined is not null)
             joined.Leave();
@@ -341,6 +354,15 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         else
             reign.Parts.Orphan(preparedAs);
         return EndCutAsync();
+    }
+
+    private void WithdrawDraft()
+    {
+        if (draft is not null)
+        {
+            database.AnnouncedIndexes.Withdraw(draft);
+            draft = null;
+        }
     }
 
     /// <summary>Ends the scans of the running statement, and of those that are suspended.</summary>

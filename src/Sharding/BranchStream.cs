@@ -272,6 +272,9 @@ internal sealed class BranchStream(
             case BranchCall.TryDefinition:
                 await Running.TryDefinitionAsync(body).ConfigureAwait(false);
                 return default;
+            case BranchCall.DraftIndex:
+                await Running.DraftIndexAsync(body).ConfigureAwait(false);
+                return default;
             case BranchCall.FindMissing:
                 return new BranchReply(await FindMissing(body).ConfigureAwait(false), 0, 0, default);
             case BranchCall.Adopt:

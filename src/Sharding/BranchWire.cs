@@ -212,6 +212,9 @@ internal enum BranchCall : byte
 
     Waiting = 67,
 
+    /// <summary>A call again, with a future row of <c>_index</c>. Since 0.3.0.</summary>
+    DraftIndex = 68,
+
     /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
     Ask = 96,
 

@@ -203,6 +203,11 @@ public interface IBranch : IAsyncDisposable
     /// <inheritdoc cref="DefinitionTrial.Run"/>
     ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description);
 
+    /// <summary>
+    /// Ends when the owner has a current <see cref="FollowedDraft"/> of an index; 23505. The draft outlives the branch by some seconds.
+    /// </summary>
+    ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow);
+
     /// <inheritdoc cref="KeySearch.FindMissingHere"/>
     ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys);
 

@@ -272,6 +272,12 @@ internal sealed class RemoteBranch : IBranch
         await CallAsync().ConfigureAwait(false);
     }
 
+    public async ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow)
+    {
+        link.Open(BranchCall.DraftIndex).WriteRaw(indexRow.Span);
+        await CallAsync().ConfigureAwait(false);
+    }
+
     public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
     {
         MsgPackWriter call = link.Open(BranchCall.FindMissing);

@@ -87,6 +87,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
 
     public void TryDefinition(SpreadTable table) => reads.TryDefinition(table);
 
+    public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) => reads.DraftIndex(table, indexRow);
+
     public bool AreTogether(IReadOnlyList<SpreadTable> tables) => reads.AreTogether(tables);
 
     public ExchangePlaces? PlacesOfExchange(IReadOnlyList<SpreadTable> tables) => reads.PlacesOfExchange(tables);

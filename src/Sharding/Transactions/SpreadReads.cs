@@ -75,9 +75,11 @@ internal sealed class SpreadReads(
     public void TryDefinition(SpreadTable table)
     {
         byte[] description = DefinitionTrial.Describe(local, table.SpaceId);
-        Statement.Wait(Task.WhenAll(Others(views.ReachOf(table).Owners)
-            .Select(owner => views.PlaceOf(owner, needsView: true).AskAsync(branch => branch.TryDefinitionAsync(description)))));
+        AskOwners(table, branch => branch.TryDefinitionAsync(description));
     }
+
+    public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) =>
+        AskOwners(table, branch => branch.DraftIndexAsync(indexRow));
 
     public bool AreTogether(IReadOnlyList<SpreadTable> tables) => OwnersOf(tables).Count() == 1
         || (tables.All(table => table.Replicaset is null) && HaveOneMap(tables));
@@ -122,6 +124,9 @@ internal sealed class SpreadReads(
 
         return cursors;
     }
+
+    private void AskOwners(SpreadTable table, Func<IBranch, ValueTask> call) => Statement.Wait(
+        Task.WhenAll(Others(views.ReachOf(table).Owners).Select(owner => views.PlaceOf(owner, needsView: true).AskAsync(call))));
 
     private IEnumerable<string> Others(IEnumerable<string> owners) => owners.Where(owner => owner != Here);
 

@@ -20,7 +20,7 @@ internal sealed record SearchKey(TableIndex Index, SearchClass Class, IndexExpre
 
     /// <summary>Empty for an index that is kept only in the catalog.</summary>
     public static SearchKey[] Of(TableDef table, TableIndex index) =>
-        index is { IsBuilt: true, IsExclusion: false } || table is { PartitionLink.HasOwnRows: false, PartitionKey: null } ? []
+        index is { IsBuilt: true, IsExclusion: false } || table.IsInRoot ? []
         : Known.GetValue(index, _ => Find(table, index));
 
     /// <summary>A search index is updated outside of any session, where no stored function can run.</summary>

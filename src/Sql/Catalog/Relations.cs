@@ -275,6 +275,9 @@ public sealed class TableDef : Relation
     /// <summary>It is partitioned, or a partition.</summary>
     internal bool IsInTree => PartitionKey is not null || PartitionLink is not null;
 
+    /// <summary>It is a leaf partition whose rows are in the space of its root, as release 0.2.0 stored them.</summary>
+    internal bool IsInRoot => PartitionKey is null && PartitionLink is { HasOwnRows: false };
+
     /// <summary>Null for the tables of the catalog; else what one of <see cref="ReachedTables"/> stands for.</summary>
     internal Partition? Partition { get; init; }
 

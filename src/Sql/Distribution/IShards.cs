@@ -203,6 +203,11 @@ public interface IShardedTransaction : IDisposable
     void TryDefinition(SpreadTable table);
 
     /// <summary>
+    /// Has the other replicasets build the tree of a future index beside their writers, and keep it current for this transaction; 23505.
+    /// </summary>
+    void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow);
+
+    /// <summary>
     /// Moves all rows of the table to the home within this transaction, and deletes its map. The caller holds the table's Exclusive
     /// lock and has begun a statement.
     /// </summary>

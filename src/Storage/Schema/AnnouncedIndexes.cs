@@ -10,20 +10,12 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed class AnnouncedIndexes
 {
-    private static readonly TimeSpan CatchUpPause = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>The primary withdraws a draft at the end of its statement. The commit with the index follows within this time.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
-
-    /// <summary>A draft ends by itself if its primary could not write the withdrawal.</summary>
-    private static readonly TimeSpan LongestLife = TimeSpan.FromHours(1);
-
     private readonly Engine engine;
     private readonly BackgroundWork work;
     private readonly TimeProvider time;
 
     /// <summary>The drafts of this replica. Guarded by the gate.</summary>
-    private readonly List<(byte[] IndexRow, CancellationTokenSource Stop)> followed = [];
+    private readonly List<FollowedDraft> followed = [];
 
     internal AnnouncedIndexes(Engine engine, BackgroundWork work, TimeProvider time) =>
         (this.engine, this.work, this.time) = (engine, work, time);
@@ -49,6 +41,20 @@ public sealed class AnnouncedIndexes
         }
     }
 
+    /// <summary>On a primary that will get the index from another replicaset: begins a draft here and at the replicas.</summary>
+    public FollowedDraft Begin(ReadOnlySpan<byte> indexRow)
+    {
+        Announce(indexRow, isWanted: true);
+        return new FollowedDraft(engine, work, time, indexRow.ToArray());
+    }
+
+    /// <summary>Gives up a draft of <see cref="Begin"/>, unless its index follows soon.</summary>
+    public void Withdraw(FollowedDraft draft)
+    {
+        draft.StopSoon();
+        Announce(draft.IndexRow.Span, isWanted: false);
+    }
+
     /// <summary>On a replica: called under the engine's gate after each transaction of the primary.</summary>
     internal void Notice(ReadOnlySpan<RecoveredRow> transaction)
     {
@@ -65,7 +71,7 @@ public sealed class AnnouncedIndexes
 
         if (KeyFamily.Reign.Matches(key))
         {
-            followed.ForEach(draft => draft.Stop.Cancel());
+            followed.ForEach(draft => draft.Stop());
             followed.Clear();
         }
         else if (KeyFamily.IndexDraft.Matches(key) && row.TryReadBinary(out ReadOnlySpan<byte> indexRow)
@@ -79,34 +85,12 @@ public sealed class AnnouncedIndexes
     {
         if (isWanted)
         {
-            var stop = new CancellationTokenSource(LongestLife, time);
-            followed.Add((indexRow, stop));
-            _ = work.Run(token => Follow(indexRow, token), stop.Token);
+            followed.Add(new FollowedDraft(engine, work, time, indexRow));
         }
-        else if (followed.FindIndex(draft => draft.IndexRow.AsSpan().SequenceEqual(indexRow)) is >= 0 and var place)
+        else if (followed.FindIndex(draft => draft.IndexRow.Span.SequenceEqual(indexRow)) is >= 0 and var place)
         {
-            followed[place].Stop.CancelAfter(Grace);
+            followed[place].StopSoon();
             followed.RemoveAt(place);
-        }
-    }
-
-    /// <summary>Returns false if the draft has failed. The index is then built when its definition arrives, if it ever does.</summary>
-    private bool Follow(byte[] indexRow, CancellationToken stop)
-    {
-        try
-        {
-            using IndexDraft? draft = IndexDraft.Build(engine, indexRow);
-            using var pause = new PeriodicTimer(CatchUpPause, time);
-            while (draft is { IsValid: true } && pause.WaitForNextTickAsync(stop).AsTask().GetAwaiter().GetResult())
-            {
-                draft.CatchUp();
-            }
-
-            return true;
-        }
-        catch (Exception failure) when (failure is DbException or OperationCanceledException or OutOfMemoryException)
-        {
-            return false;
         }
     }
 }

@@ -4,7 +4,7 @@ namespace Picodata.Storage;
 
 /// <summary>
 /// The tree of a future index. It is built from a view without a table lock, and then follows the table by the differences between views
-/// (docs/internals/schema-changes.md). One thread builds it, follows it and disposes of it. Any thread may move it into its index.
+/// (docs/internals/schema-changes.md). One thread builds it and disposes of it. Any thread may update it, or move it into its index.
 /// </summary>
 public sealed class IndexDraft : IDisposable
 {
@@ -15,6 +15,9 @@ public sealed class IndexDraft : IDisposable
 
     /// <summary>Guards the tree and the view. A commit takes it under the gate, so its holder never asks for the gate.</summary>
     private readonly Lock guard = new();
+
+    /// <summary>Keeps the views in order when two threads catch up. It is taken before the gate.</summary>
+    private readonly Lock turn = new();
 
     private ReadView view;
     private Stage stage;
@@ -39,6 +42,7 @@ public sealed class IndexDraft : IDisposable
     /// <summary>Applies the commits since the last call, and returns the number of row versions that came or went; 23505.</summary>
     public int CatchUp()
     {
+        using Lock.Scope inTurn = turn.EnterScope();
         ReadView spare = engine.OpenReadView();
         try
         {
@@ -125,6 +129,18 @@ public sealed class IndexDraft : IDisposable
             stage = Stage.Over;
             return true;
         }
+    }
+
+    /// <summary>True when the draft shows that the committed rows can have an index with this key; 23505.</summary>
+    internal bool Proves(KeyDef key)
+    {
+        if (!tree.Key.OrdersAs(key))
+        {
+            return false;
+        }
+
+        CatchUp();
+        return IsValid;
     }
 
     private static TupleFormat FormatOfKey(Space space, IndexDef index) => new(space.Def with { Format = [], Indexes = [index] });

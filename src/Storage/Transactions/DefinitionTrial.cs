@@ -44,7 +44,13 @@ public static class DefinitionTrial
         uint spaceId = SchemaRow.Target(description);
         using var cursor = (MergedCursor)transaction.OpenCursor(spaceId, 0, KeyRange.All, descending: false);
         Space present = transaction.Engine.Catalog.Find(spaceId)!, tried = Apply(alteration, description, present);
-        SpaceIndex[] newKeys = Array.FindAll(tried.Indexes, index => index is { Def.IsUnique: true, Tree: { } tree } && !present.Has(tree));
+        SpaceIndex[] newKeys = Array.FindAll(tried.Indexes, index => index is { Def.IsUnique: true, Tree: { } tree } && !present.Has(tree)
+            && (transaction.HasWrites || !present.State.Drafts.Any(draft => draft.Proves(tree.Key))));
+        if (newKeys.Length == 0 && !tried.Format.IsNarrowerThan(present.Format, int.MaxValue))
+        {
+            return;
+        }
+
         var rows = new List<nint>();
         while (cursor.MoveNext())
         {

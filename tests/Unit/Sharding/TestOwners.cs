@@ -274,6 +274,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description) => CallAsync("try", () => branch.TryDefinitionAsync(description));
 
+    public ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow) => CallAsync("draft", () => branch.DraftIndexAsync(indexRow));
+
     public ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
         CallAsync("missing", () => branch.FindMissingAsync(spaceId, indexId, keys));
 

@@ -48,7 +48,7 @@ internal sealed class Partition
     public bool IsLeaf => Table.PartitionKey is null;
 
     /// <summary>True for a leaf whose rows are still in the root's space, where release 0.2.0 keeps them.</summary>
-    public bool IsInRoot => IsLeaf && !Table.PartitionLink!.HasOwnRows;
+    public bool IsInRoot => Table.IsInRoot;
 
     /// <summary>The table whose space has a leaf's rows.</summary>
     public Partition Holder => IsInRoot ? Root : this;

@@ -35,7 +35,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
 
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         bool needsTree = IndexDefinitions.Obstacle(table, definition, expressions) is null;
-        string? obstacle = Obstacle(context, table, needsTree);
+        string? obstacle = Obstacle(context, table, definition, needsTree);
         if (obstacle is not null || !needsTree)
         {
             IndexDdl.Create(context, statement);
@@ -52,8 +52,13 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         bool nullsAreEqual = statement.Clauses is { NullsAreEqual: true };
         BuildDraft(SpaceRows.Index(
             table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
+        DraftElsewhere(context, table);
         CatchUp(context);
-        firstLock.Take(context, table, definition.IsComputed ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
+
+        // Users of a partition lock its root first, and so does every change of a partition.
+        firstLock.Take(
+            context, context.Catalog.PartitionOf(table)?.Root.Table ?? table,
+            definition.IsComputed || table.IsInTree ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
         if (!definition.IsComputed || context.IsSpread(table))
         {
             IndexDdl.Create(context, statement);
@@ -121,14 +126,18 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
     }
 
     /// <param name="needsTree">A search index needs no lock on the table.</param>
-    private string? Obstacle(DdlContext context, TableDef table, bool needsTree) =>
+    private string? Obstacle(DdlContext context, TableDef table, IndexDefinition definition, bool needsTree) =>
         !isOwnTransaction ? "in a transaction block, or above READ COMMITTED"
-        : table.IsInTree ? "on a partitioned table or a partition"
+        : table.PartitionKey is not null || table.IsInRoot ? "on a partitioned table"
+        : table.IsInTree && (definition.IsComputed || !needsTree) ? "for this kind of index on a partition"
         : !needsTree ? null
         : !context.MembersKnow(ClusterFeature.ConcurrentIndexes) ? "while an instance runs an older version"
-        : context.IsSpread(table) || context.MustLeaveHome(table) ? "on a table with rows at other replicasets"
         : HasNoRoomForNulls() ? "for an expression index with NULLS NOT DISTINCT"
-        : null;
+        : !context.IsSpread(table) && !context.MustLeaveHome(table) ? null
+        : definition.IsComputed ? "for a partial or expression index on a table with rows at other replicasets"
+        : statement.IsUnique && table.RoutingKey.Except(definition.Keys.Select(key => key.Ordinal)).Any()
+            ? "for a unique index without the distribution key"
+            : null;
 
     /// <summary>The unfilled keys of all older rows would be duplicates.</summary>
     private bool HasNoRoomForNulls() =>
@@ -142,6 +151,18 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
             database.AnnouncedIndexes.Announce(row.Span, isWanted: true);
             draftRow = row.ToArray();
             draft = IndexDraft.Build(database, draftRow);
+        }
+    }
+
+    /// <summary>The other replicasets would otherwise build their trees when the definition arrives, and stop all work meanwhile.</summary>
+    private void DraftElsewhere(DdlContext context, TableDef table)
+    {
+        if (context.IsSpread(table))
+        {
+            // Other DDL would deadlock with the later, stronger lock of the table if it came between the two.
+            context.LockDefinition(table);
+            context.Writer.LockTable(table.SpaceId, TableLockMode.Shared);
+            RowsInPlace.Open(context, table)?.Transaction.DraftIndex(table.Spread!, draftRow);
         }
     }
 

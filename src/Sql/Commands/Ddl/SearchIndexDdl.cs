@@ -42,7 +42,7 @@ internal static class SearchIndexDdl
     {
         var expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         return IndexMethods.IsServedByTree(definition.Method) ? IndexDefinitions.Obstacle(table, definition, expressions) + " here"
-            : table is { PartitionLink.HasOwnRows: false, PartitionKey: null } ? "the partition does not have its own storage yet"
+            : table.IsInRoot ? "the partition does not have its own storage yet"
             : SearchKey.CallsStoredFunction(expressions) ? "it calls a stored function; index a generated column instead"
             : "only tsvector, jsonb, arrays, ranges, and text with gin_trgm_ops or gist_trgm_ops can be searched";
     }

@@ -67,7 +67,7 @@ internal sealed class PartitionUpgrade(SqlEngine engine)
 
     /// <summary>A partition whose table waits for its rows comes later, when the restore has changed the catalog again.</summary>
     private static IEnumerable<TableDef> Left(CatalogSnapshot catalog) => catalog.AllRelations.OfType<TableDef>().Where(
-        table => table is { PartitionLink.HasOwnRows: false, PartitionKey: null } && !catalog.SchemaOf(table).IsTemporary
+        table => table.IsInRoot && !catalog.SchemaOf(table).IsTemporary
             && catalog.PartitionOf(table) is { Root.Table.AwaitedBackup: null } && table.AwaitedBackup is null);
 
     private async Task RunAsync()

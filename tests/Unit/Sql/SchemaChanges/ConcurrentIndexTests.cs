@@ -68,6 +68,67 @@ public sealed class ConcurrentIndexTests
         Assert.Equal("(0)", await s.C.RunAsync("select count(*) from pg_class where relname = 'tv'"));
     }
 
+    [Theory]
+    [InlineData("index concurrently tw on t (w)")]
+    [InlineData("unique index concurrently tw on t (w, k)")]
+    public async Task Other_replicasets_build_their_trees_before_the_index_arrives(string index)
+    {
+        await using Sessions s = await OpenAsync(replicasets: 3);
+        await s.A.RunAsync("begin; update t set w = 100 where k = 1");
+        Task<string> build = await s.BlockAsync(s.B, "create " + index);
+        IndexDraft[] drafts = [.. s.Places.Owners.Values.Select(owner => Assert.Single(StateOf(owner).Drafts))];
+        Assert.All(drafts, draft => Assert.True(draft.IsValid));
+
+        await s.C.RunAsync("insert into t select i, 0, i + 100 from generate_series(10, 15) i; delete from t where k between 2 and 7");
+        await s.A.RunAsync("commit");
+        await build;
+
+        Assert.Empty(s.B.Notices);
+        Assert.Equal(
+            "(8) (9) (1) (10) (11) (12) (13) (14) (15)", await s.C.RunAsync("select k from t indexed by tw where w > 0 order by w"));
+        Assert.All(drafts, draft => Assert.False(draft.IsValid, "the index did not take the draft's tree"));
+        Assert.NotEqual(0, s.Places.RowsElsewhere);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_duplicate_at_another_replicaset_fails_the_build(bool comesDuringBuild)
+    {
+        await using Sessions s = await Sessions.OpenAsync(2);
+        await s.A.RunAsync("create table p (k int, n int, w int, primary key (k, n)) distributed by (k)");
+        await s.A.RunAsync("insert into p select i, 1, 1 from generate_series(1, 20) i");
+        await s.Places.SpreadAsync();
+        int bucket = int.Parse(await s.A.LinesAsync("select bucket_id from p where k = 5"));
+        await s.Places.Coordinator.MoveAsync(s.Places.Bench.Engine.SpreadTables.Last(), [bucket], "owner1", CancellationToken.None);
+
+        const string create = "create unique index concurrently pw on p (k, w)";
+        await s.A.RunAsync((comesDuringBuild ? "begin; " : "") + "insert into p values (5, 2, 1)");
+        Task<string> build = comesDuringBuild ? await s.BlockAsync(s.B, create) : s.B.RunAsync(create);
+        await s.A.RunAsync("commit");
+
+        Assert.Equal(SqlStates.UniqueViolation, (await Assert.ThrowsAsync<DbException>(() => build)).SqlState);
+        Assert.Contains("draft", s.Places.Calls);
+        Assert.Equal("(0,21)", await s.C.RunAsync("select (select count(*) from pg_class where relname = 'pw'), count(*) from p"));
+    }
+
+    [Fact]
+    public async Task Users_of_a_partitioned_table_pass_while_a_partition_gets_its_index()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("create table p (k int, w int) partition by list (k); create table p1 partition of p for values in (1)");
+        await s.A.RunAsync("insert into p values (1, 1); create index pw on only p (w)");
+        await s.A.RunAsync("begin; insert into p values (1, 2)");
+        Task<string> build = await s.BlockAsync(s.B, "create index concurrently p1w on p1 (w)");
+        await s.C.RunAsync("insert into p values (1, 3)");
+        await s.A.RunAsync("commit");
+        await build;
+        await s.A.RunAsync("alter index pw attach partition p1w");
+
+        Assert.Empty(s.B.Notices);
+        Assert.Equal("(1) (2) (3)", await s.C.RunAsync("select w from p1 indexed by p1w where w > 0 order by w"));
+    }
+
     [Fact]
     public async Task A_table_that_is_emptied_meanwhile_gets_the_new_rows()
     {
@@ -175,10 +236,11 @@ public sealed class ConcurrentIndexTests
         await Sessions.FailsAsync(client, "insert into t values (1, 5)", SqlStates.UniqueViolation);
     }
 
-    private static async Task<Sessions> OpenAsync()
+    private static async Task<Sessions> OpenAsync(int replicasets = 1)
     {
-        Sessions sessions = await Sessions.OpenAsync(1);
-        await sessions.A.RunAsync("alter table t add w int; update t set w = k");
+        Sessions sessions = await Sessions.OpenAsync(replicasets);
+        await sessions.A.RunAsync("alter table t add w int");
+        await sessions.A.RunAsync("update t set w = k");
         return sessions;
     }
 

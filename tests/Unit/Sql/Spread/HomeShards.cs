@@ -211,6 +211,8 @@ internal sealed class HomeShards(Database database) : IShards
 
         public void TryDefinition(SpreadTable table) => Use(table, true);
 
+        public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) => Use(table, true);
+
         public void BringHome(SpreadTable table) => Forget(table);
 
         public void Forget(SpreadTable table) => Assert.Equal(WriteOutcome.Done, Use(table, true).Delete(SystemSpaces.Schema, Key(table.SpaceId)).Outcome);
