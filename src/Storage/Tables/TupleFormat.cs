@@ -49,23 +49,46 @@ internal sealed class TupleFormat
 
     /// <summary>True when rows that fit <paramref name="old"/> may not fit this one.</summary>
     /// <param name="mostFields">None of the rows has more fields.</param>
-    public bool IsNarrowerThan(TupleFormat old, int mostFields)
-    {
-        if ((exactCount != old.exactCount && exactCount != 0) || leastCount > old.leastCount)
-        {
-            return true;
-        }
+    public bool IsNarrowerThan(TupleFormat old, int mostFields) =>
+        (exactCount != old.exactCount && exactCount != 0) || leastCount > old.leastCount
+        || NarrowedFields(old).Any(field => field < mostFields);
 
-        for (int i = 0; i < Math.Min(rules.Length, mostFields); i++)
+    /// <summary>The fields that accept less than in <paramref name="old"/>, in ascending order.</summary>
+    public IEnumerable<int> NarrowedFields(TupleFormat old)
+    {
+        for (int i = 0; i < rules.Length; i++)
         {
             Rule before = i < old.rules.Length ? old.rules[i] : new Rule("", FieldType.Any, true);
             if ((!rules[i].IsNullable && before.IsNullable) || !before.Ensures(rules[i].Type) || !before.Ensures(rules[i].KeyType))
             {
-                return true;
+                yield return i;
             }
         }
+    }
 
-        return false;
+    /// <summary>As <see cref="Check"/>, for a stored row that fits an earlier format.</summary>
+    /// <param name="narrowed">The <see cref="NarrowedFields"/> since that format.</param>
+    public void CheckStored(ReadOnlySpan<byte> tuple, ReadOnlySpan<int> narrowed)
+    {
+        var reader = new MsgPackReader(tuple);
+        int count = reader.ReadArrayHead();
+        if ((exactCount != 0 && count != exactCount) || count < leastCount)
+        {
+            throw WrongCount(count);
+        }
+
+        for (int i = 0, next = 0; i < narrowed.Length && narrowed[i] < count; i++)
+        {
+            for (; next < narrowed[i]; next++)
+            {
+                reader.Skip();
+            }
+
+            if (!rules[next].Accepts(tuple[reader.Position..]))
+            {
+                throw WrongField(next, tuple[reader.Position] == 0xc0);
+            }
+        }
     }
 
     /// <summary>Throws 23502, 42804 or XX001 when a row is not well-formed or does not fit.</summary>

@@ -361,9 +361,10 @@ public sealed unsafe partial class Transaction
         using ReadView source = engine.OpenReadView();
         nint committed = after.Format.IsNarrowerThan(before.Format, before.State.MostFields) ? source.RootOf(primary) : 0;
         using var rows = new MergedCursor(primary.Key, committed, overlay?.Touched.Root ?? 0, null, 0, KeyRange.All, descending: false);
+        int[] narrowed = [.. after.Format.NarrowedFields(before.Format)];
         while (rows.MoveNext())
         {
-            after.Format.Check(rows.Current);
+            after.Format.CheckStored(rows.Current, narrowed);
         }
     }
 

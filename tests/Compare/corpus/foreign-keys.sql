@@ -175,3 +175,11 @@ set constraints all deferred; do $$ begin insert into fc values (9, 9); raise ex
 create function fk_drop(k int) returns int language sql as $$ delete from fp where id = k returning id $$; {{select fk_drop(id) from fp|insert into fc select 10 + id, fk_drop(id) from fp where id = 1}}; table fc; rollback;
 drop table fp, fc, fl;
 drop function fk_log, fk_shift, fk_count, fk_parent;
+
+-- a new key checks every distinct value
+create table fk_known (a bigint, b text, primary key (a, b), unique (a));
+create table fk_many (a bigint, b text);
+insert into fk_known select i * 1000000007::bigint, repeat('x', i) from generate_series(0, 39) i;
+insert into fk_many select a, b from fk_known, generate_series(1, 30);
+begin; {{|insert into fk_many values (1, '');|insert into fk_many values (0, 'x');|insert into fk_many values (null, 'y');}} alter table fk_many add foreign key {{(a) references fk_known (a)|(b, a) references fk_known (b, a) match full}}; rollback;
+drop table fk_many, fk_known;

@@ -102,7 +102,7 @@ internal static class ForeignKeyDdl
         }
     }
 
-    /// <summary>The key's values in the rows that need a parent.</summary>
+    /// <summary>The key's values in the rows that need a parent, without most repetitions.</summary>
     /// <param name="child">The key's child, or a partition of it.</param>
     private static IEnumerable<Datum[]> Children(DdlContext context, KeyLink link, TableDef child, SpreadRows? spread)
     {
@@ -123,10 +123,16 @@ internal static class ForeignKeyDdl
 
     private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link, TableDef holder, SpreadRows? spread)
     {
+        long rows = spread is null ? context.Transaction.EstimateRows(holder.SpaceId) : long.MaxValue;
+        var seen = new SeenKeys(holder, link.OrdinalsIn(holder), rows);
         using IndexCursor cursor = RowsInPlace.Scan(context, holder, spread);
         while (cursor.MoveNext())
         {
-            yield return link.ValuesOf(holder, cursor.Current);
+            context.Evaluation.ThrowIfCancelled();
+            if (!seen.IsRepeated(cursor.Current))
+            {
+                yield return link.ValuesOf(holder, cursor.Current);
+            }
         }
     }
 

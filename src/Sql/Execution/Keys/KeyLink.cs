@@ -65,13 +65,15 @@ internal sealed class KeyLink
         !new RowPolicies(users, user).Count(table, user)
         && ordinals.All(ordinal => RelationRights.MayShow(users, user, table, ordinal + 1, []));
 
+    /// <summary>The key's columns in one of <see cref="ChildHolders"/>.</summary>
+    public int[] OrdinalsIn(TableDef holder) => [.. Key.Columns.Select(ordinal => holder.FindColumn(Child.Columns[ordinal].Name))];
+
     /// <summary>The key's values in a stored row of one of <see cref="ChildHolders"/>.</summary>
     public Datum[] ValuesOf(TableDef holder, ReadOnlySpan<byte> child)
     {
         if (!childValues.TryGetValue(holder.SpaceId, out RowDecoder? decoder))
         {
-            int[] ordinals = [.. Key.Columns.Select(ordinal => holder.FindColumn(Child.Columns[ordinal].Name))];
-            childValues[holder.SpaceId] = decoder = RowDecoder.ForColumns(holder, ordinals);
+            childValues[holder.SpaceId] = decoder = RowDecoder.ForColumns(holder, OrdinalsIn(holder));
         }
 
         var values = new Datum[Key.Columns.Count];
