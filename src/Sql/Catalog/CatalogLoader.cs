@@ -14,7 +14,7 @@ internal sealed class CatalogLoader
 {
     private readonly Transaction transaction;
     private readonly string tier;
-    private readonly IReadOnlyList<TableTier> tiers;
+    private readonly Dictionary<string, TableTier> tiers;
     private readonly TableTier defaultTier;
     private readonly DatabaseSchema schema;
     private readonly Dictionary<(uint Database, string Schema, string Name), SequenceDef> sequencesByName = [];
@@ -37,7 +37,7 @@ internal sealed class CatalogLoader
     {
         this.former = former;
         this.tier = tier;
-        this.tiers = tiers;
+        this.tiers = tiers.ToDictionary(one => one.Name);
         defaultTier = tiers.FirstOrDefault(one => one.IsDefault) ?? tiers[0];
         this.transaction = transaction;
         transaction.OpenView();
@@ -61,11 +61,15 @@ internal sealed class CatalogLoader
         hasSameTypes = rows.WidenedKeys.SequenceEqual(former?.WidenedKeys ?? []) && rows.Types == former?.Catalog.Types;
         ReadPicoTables();
         ReadSequences();
-        foreach (SpaceDef space in schema.Spaces.OrderBy(space => space.Id))
+        SpaceDef[] spaces = [.. schema.Spaces];
+        Array.Sort(Array.ConvertAll(spaces, space => space.Id), spaces);
+        var tables = new Dictionary<uint, LoadedTable>(spaces.Length);
+        indexNames.EnsureCapacity(2 * spaces.Length);
+        foreach (SpaceDef space in spaces)
         {
             if (space.Engine == "memtx" && !space.IsView)
             {
-                relations.Add(Table(space));
+                relations.Add((tables[space.Id] = Load(space)).Table);
             }
         }
 
@@ -80,6 +84,7 @@ internal sealed class CatalogLoader
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), rows.Extras, schema.Version)
         {
             ExtraRows = rows.ExtraRows,
+            Tables = tables,
             WidenedKeys = rows.WidenedKeys,
             Lsn = transaction.ViewLsn,
         };
@@ -92,18 +97,18 @@ internal sealed class CatalogLoader
 
     private ILookup<uint, ForeignKey> KeysByParent => field ??= rows.Extras.Values.SelectMany(LiveKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
 
-    private TableDef Table(SpaceDef space)
+    private LoadedTable Load(SpaceDef space)
     {
         TableExtras extra = rows.Extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
-        bool isSystem = space.IsSystem;
         (SchemaDef place, string name) = rows.Namespaces.Locate(CatalogOids.Table(space.Id), space.Name);
-        bool hasSameTriggers = former?.Catalog.FindTableBySpace(space.Id)?.Triggers.SequenceEqual(rows.Routines.TriggersOf(CatalogOids.Table(space.Id))) == true;
-        if (hasSameTypes && hasSameTriggers && FormerTable(space, extra, place) is { } same)
-        {
-            NoteSequences(space, same.Columns, same.Owner, place);
-            return same;
-        }
+        LoadedTable table = FormerTable(space, extra, place) ?? new LoadedTable(Table(space, extra, place, name));
+        NoteSequences(table, place);
+        return table;
+    }
 
+    private TableDef Table(SpaceDef space, TableExtras extra, SchemaDef place, string name)
+    {
+        bool isSystem = space.IsSystem;
         List<ColumnDef> columns = Columns(space);
         if (generated.TryGetValue(space.Id, out SequenceDef? sequence) && space.Primary is { } primary && primary.Parts[0].Field < columns.Count)
         {
@@ -112,10 +117,8 @@ internal sealed class CatalogLoader
         }
 
         uint owner = owners.GetValueOrDefault(space.Id, UserCatalog.Admin);
-        NoteSequences(space, columns, owner, place);
         bool isOurs = columns.Exists(column => !column.IsForeign);
         Distribution distribution = distributions.GetValueOrDefault(space.Id) ?? Distribution.Global;
-        TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier; // a backup may come from a cluster with other tiers
         return new TableDef
         {
             Oid = CatalogOids.Table(space.Id),
@@ -139,11 +142,7 @@ internal sealed class CatalogLoader
             IsSystem = isSystem,
             Owner = owner,
             Distribution = distribution,
-            Place = new TablePlace(
-                own.Name,
-                IsInDefaultTier: distribution.Tier is null || distribution.Tier == defaultTier.Name,
-                own.BucketCount > 0 ? own.BucketCount : TablePlace.Default.BucketCount,
-                ReplicasetOf(distribution, place)),
+            Place = PlaceOf(distribution, place),
             IsUnlogged = space.IsTemporary,
             AwaitedBackup = WaitingTables.BackupOf(name, extra),
             IsEmptiedAtCommit = extra.IsEmptiedAtCommit,
@@ -152,45 +151,60 @@ internal sealed class CatalogLoader
     }
 
     /// <summary>Tells the sequences which of the table's defaults draw from them.</summary>
-    private void NoteSequences(SpaceDef space, IReadOnlyList<ColumnDef> columns, uint owner, SchemaDef place)
+    private void NoteSequences(LoadedTable loaded, SchemaDef place)
     {
-        foreach (ColumnDef column in columns)
+        foreach ((string schemaName, string name) in loaded.Sequences)
         {
-            if (SequenceDefaults.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
-                && (source.Owner == owner || source.IsOwnerUnknown))
+            if (sequencesByName.TryGetValue((place.Database, schemaName, name), out SequenceDef? source)
+                && (source.Owner == loaded.Table.Owner || source.IsOwnerUnknown))
             {
-                source.FilledSpaces.Add(space.Id);
+                source.FilledSpaces.Add(loaded.Table.SpaceId);
             }
         }
     }
 
     /// <summary>The table of the former catalog when nothing that it was made of has changed.</summary>
-    private TableDef? FormerTable(SpaceDef space, TableExtras extra, SchemaDef place)
+    private LoadedTable? FormerTable(SpaceDef space, TableExtras extra, SchemaDef place)
     {
-        if (former?.Catalog.FindTableBySpace(space.Id) is not { } known || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
-            || (!space.IsSystem && (known.SchemaOid, known.Schema) != (place.Oid, place.Name)) || generated.ContainsKey(space.Id) || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !known.ReferringKeys.SequenceEqual(KeysByParent[space.Id]))
+        if (!hasSameTypes || former!.Tables.GetValueOrDefault(space.Id) is not { IsReusable: true, Table: var known } same
+            || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
+            || (!space.IsSystem && (known.SchemaOid, known.Schema) != (place.Oid, place.Name)) || generated.ContainsKey(space.Id)
+            || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !HasSameLinks(known) || !HasSamePlace(known, place))
         {
             return null;
         }
 
-        Distribution distribution = distributions.GetValueOrDefault(space.Id) ?? Distribution.Global;
-        TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
-        bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
-            && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
-            && known.Replicaset == ReplicasetOf(distribution, place)
-            && known.AllIndexes.All(index => index.IsBuilt && index.Computed is null)
-            && known.Columns.All(column => !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
-        if (!isSame)
+        for (int i = 0; i < known.Indexes.Count; i++)
         {
-            return null;
+            if (!indexNames.Add((place.Oid, known.Indexes[i].Name)))
+            {
+                indexNames.ExceptWith(known.Indexes.Take(i).Select(index => (place.Oid, index.Name)));
+                return null;
+            }
         }
 
-        foreach (TableIndex index in known.Indexes)
-        {
-            indexNames.Add((place.Oid, index.Name));
-        }
+        return same;
+    }
 
-        return known;
+    private bool HasSameLinks(TableDef known) =>
+        known.Triggers.SequenceEqual(rows.Routines.TriggersOf(known.Oid)) && known.ReferringKeys.SequenceEqual(KeysByParent[known.SpaceId]);
+
+    private bool HasSamePlace(TableDef known, SchemaDef place)
+    {
+        Distribution distribution = distributions.GetValueOrDefault(known.SpaceId) ?? Distribution.Global;
+        return distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier
+            && distribution.Columns.SequenceEqual(known.Distribution.Columns) && known.Place == PlaceOf(distribution, place);
+    }
+
+    private TablePlace PlaceOf(Distribution distribution, SchemaDef place)
+    {
+        // A backup may come from a cluster with other tiers.
+        TableTier own = distribution.Tier is { } name ? tiers.GetValueOrDefault(name, defaultTier) : defaultTier;
+        return new TablePlace(
+            own.Name,
+            IsInDefaultTier: distribution.Tier is null || distribution.Tier == defaultTier.Name,
+            own.BucketCount > 0 ? own.BucketCount : TablePlace.Default.BucketCount,
+            ReplicasetOf(distribution, place));
     }
 
     private string? ReplicasetOf(Distribution distribution, SchemaDef place) =>
@@ -274,6 +288,8 @@ internal sealed class CatalogLoader
 
     private void ReadPicoTables()
     {
+        owners.EnsureCapacity(schema.Spaces.Count);
+        distributions.EnsureCapacity(schema.Spaces.Count);
         ScanTable(PicoSystemTables.Table, (ref MsgPackReader row) =>
         {
             uint id = row.ReadUInt32();

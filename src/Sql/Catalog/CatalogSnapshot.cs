@@ -24,6 +24,12 @@ public sealed partial class CatalogSnapshot
         Version = version;
         Namespaces = namespaces ?? new Namespaces();
         Path = SearchPath.Plain(Namespaces, DatabaseDef.FirstOid);
+        int count = relations.TryGetNonEnumeratedCount(out int known) ? known : 0;
+        byName.EnsureCapacity(count);
+        byOid.EnsureCapacity(count);
+        bySpace.EnsureCapacity(count);
+        indexes.EnsureCapacity(count);
+        indexesByOid.EnsureCapacity(count);
         foreach (Relation relation in relations)
         {
             byName[(relation.SchemaOid, relation.Name)] = relation;

@@ -29,6 +29,9 @@ internal sealed record CatalogState(
     /// <summary>The rows that <see cref="Extras"/> were read from, to see whether they have changed.</summary>
     public IReadOnlyDictionary<uint, byte[]> ExtraRows { get; init; } = new Dictionary<uint, byte[]>();
 
+    /// <summary>By space. The next load takes the unchanged ones.</summary>
+    public IReadOnlyDictionary<uint, LoadedTable> Tables { get; init; } = new Dictionary<uint, LoadedTable>();
+
     /// <summary>Keys of the rows of <see cref="WidenedColumns"/>.</summary>
     public IReadOnlyList<string> WidenedKeys { get; init; } = [];
 
