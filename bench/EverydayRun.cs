@@ -14,7 +14,7 @@ internal sealed partial class EverydayRun(string root, int rows)
     /// <summary>
     /// A step is repeated until it has run this often, or has taken <see cref="MillisecondsPerStep"/> and the least rounds.
     /// </summary>
-    private const int MostRounds = 41, LeastRounds = 3, MillisecondsPerStep = 1000;
+    private const int MostRounds = 41, LeastRounds = 5, MillisecondsPerStep = 1000;
 
     public void Run()
     {

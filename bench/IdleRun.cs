@@ -9,6 +9,8 @@ internal sealed class IdleRun(string root, int seconds)
     /// <summary>In so many periods the runtime has translated what an idle instance runs.</summary>
     private const int WarmPeriods = 6;
 
+    private const int Windows = 5;
+
     public void Run() => RunAsync().GetAwaiter().GetResult();
 
     private async Task RunAsync()
@@ -26,10 +28,16 @@ internal sealed class IdleRun(string root, int seconds)
     private async Task MeasureAsync(string name, InstanceProcess[] instances)
     {
         await Task.Delay(TimeSpan.FromSeconds(seconds * WarmPeriods));
-        TimeSpan[] before = [.. instances.Select(ProcessorTime)];
-        var watch = Stopwatch.StartNew();
-        await Task.Delay(TimeSpan.FromSeconds(seconds * 2));
-        double[] shares = [.. instances.Select((instance, i) => 100 * (ProcessorTime(instance) - before[i]) / watch.Elapsed)];
+        var windows = new List<double[]>();
+        while (windows.Count < Windows)
+        {
+            TimeSpan[] before = [.. instances.Select(ProcessorTime)];
+            var watch = Stopwatch.StartNew();
+            await Task.Delay(TimeSpan.FromSeconds(seconds));
+            windows.Add([.. instances.Select((instance, i) => 100 * (ProcessorTime(instance) - before[i]) / watch.Elapsed)]);
+        }
+
+        double[] shares = [.. instances.Select((_, i) => Ratios.Median(windows.Select(window => window[i])))];
         Ratios.Note($"{name}, the busiest, % of a core", shares.Max());
         Console.WriteLine($"   {name}: {string.Join(", ", shares.Select(share => $"{share:F2} %"))} of a core");
     }

@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Picodata.Bench;
 
-/// <summary>pgbench -S, -N and TPC-B-like with 8 clients against both servers in turn; the ratio of transactions a second.</summary>
+/// <summary>pgbench -S, -N and TPC-B-like against both servers in turn; the ratio of transactions a second.</summary>
 internal sealed partial class PgBenchRuns(string root, int seconds)
 {
-    private const int Scale = 10;
+    private const int Scale = 10, Rounds = 5;
 
     public void Run()
     {
@@ -19,14 +19,24 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
         }
 
         Warm(ours, seconds);
-        foreach (string mode in new[] { "simple", "extended", "prepared" })
+        foreach ((int clients, string mode) in new[] { (8, "simple"), (8, "extended"), (8, "prepared"), (1, "simple"), (1, "prepared") })
         {
             foreach ((string name, string[] flags) in new (string, string[])[] { ("-S", ["-S"]), ("-N", ["-N"]), ("TPC-B-like", []) })
             {
-                (double a, double b) = InTurn(ours, theirs, peer => Tps(peer, mode, flags));
-                Console.WriteLine($"   {name,-10} {mode,-8}  {a,9:N0} tps against {b,9:N0}: {Ratios.Of($"{name} {mode}", a / b)} PostgreSQL");
+                string title = $"{name} {mode}, {(clients == 1 ? "one client" : $"{clients} clients")}";
+                Race(title, ours, theirs, peer => Tps(peer, clients, Math.Max(1, seconds / 4), mode, flags));
             }
         }
+    }
+
+    /// <summary>Prints the median ratio of <see cref="Rounds"/> pairs of runs.</summary>
+    private static void Race(string title, SqlPeer ours, SqlPeer theirs, Func<SqlPeer, double> run)
+    {
+        (double Ours, double Theirs)[] rounds = [.. Enumerable.Range(0, Rounds).Select(_ => (run(ours), run(theirs)))];
+        double[] ratios = [.. rounds.Select(round => round.Ours / round.Theirs)];
+        (double a, double b) = (Ratios.Median(rounds.Select(round => round.Ours)), Ratios.Median(rounds.Select(round => round.Theirs)));
+        string ratio = Ratios.Of(title, Ratios.Median(ratios));
+        Console.WriteLine($"   {title,-33}{a,9:N0} tps against {b,9:N0}: {ratio} PostgreSQL ({ratios.Min():F2} to {ratios.Max():F2})");
     }
 
     /// <summary>The runtime takes a tenth of the machine for the first half minute of a load, to translate it with what it has learned.</summary>
@@ -45,8 +55,6 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
         double[] figures = [run(theirs), run(ours), run(theirs), run(ours)];
         return ((figures[1] + figures[3]) / 2, (figures[0] + figures[2]) / 2);
     }
-
-    private double Tps(SqlPeer peer, string mode, string[] flags) => Tps(peer, 8, Math.Max(1, seconds / 2), mode, flags);
 
     public static double Tps(SqlPeer peer, int clients, int seconds, string mode, string[] flags)
     {
