@@ -33,6 +33,7 @@ int Help()
           build              build everything (Release)
           test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
           test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
+          test turn N        the tests of `test ci` that take turns: the commit's hash selects turn 0, 1 or 2, and this runs another
           test slice [MIN]   the long tests that this commit's hash selects, shortened, for 2 minutes or MIN; `test ci` ends with them
           test long          the long tests (kill -9 loops, hot copies, fuzzing, damage); those whose programs are missing are skipped
           test all           all tests; `all` and `long` show progress, and a second run on the same commit skips what has passed
@@ -100,8 +101,9 @@ int Golden(string[] options)
 
 int Test(string[] options)
 {
-    bool onlyLong = options.Contains("long"), all = onlyLong || options.Contains("all"), peers = options.Contains("ci");
-    string? name = options.FirstOrDefault(option => option is not ("all" or "long" or "ci"));
+    string? turn = options is ["turn", var given] ? given : null;
+    bool onlyLong = options.Contains("long"), all = onlyLong || options.Contains("all"), peers = options.Contains("ci") || turn is not null;
+    string? name = turn is null ? options.FirstOrDefault(option => option is not ("all" or "long" or "ci")) : null;
     if (Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo") != 0)
     {
         return 1;
@@ -135,9 +137,10 @@ int Test(string[] options)
     var watch = Stopwatch.StartNew();
     List<Outcome> outcomes = name == "slice" ? []
         : all ? ResumableRun(filter)
-        : peers ? RunForCi(filter)
+        : turn is not null ? [TestRun(suites[^1].Project, suites[^1].Assembly, ["-trait", $"turn={turn}", "-trait-", "speed=long"], "turn")]
+        : peers ? RunForCi(name is null ? [.. filter, .. WithoutOtherTurns()] : filter)
         : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter, "everyday"))];
-    if (name == "slice" || (peers && name is null))
+    if (name == "slice" || (peers && name is null && turn is null))
     {
         outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 2)));
     }
@@ -158,6 +161,15 @@ List<Outcome> RunForCi(List<string> filter)
 {
     Outcome RunSuite((string Project, string Assembly) suite) => TestRun(suite.Project, suite.Assembly, filter, "ci");
     return [.. Task.WhenAll(suites[..^1].Select(suite => Task.Run(() => RunSuite(suite)))).Result, RunSuite(suites[^1])];
+}
+
+// All end-to-end tests together would take CI past its hour, so the classes with the trait "turn" run for one commit in three.
+IEnumerable<string> WithoutOtherTurns()
+{
+    const int turns = 3;
+    int own = Convert.ToInt32(Output("git", "rev-parse", "HEAD")[..6], 16) % turns;
+    Console.WriteLine($"this commit has turn {own}");
+    return Enumerable.Range(0, turns).Where(other => other != own).SelectMany(other => new[] { "-trait-", $"turn={other}" });
 }
 
 // Runs long tests one at a time, in an order that the commit decides, and starts none after the given time. Of a theory it runs one row.

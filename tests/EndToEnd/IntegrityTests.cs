@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>docs/operate/integrity.md with real processes.</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "1")]
 public sealed class IntegrityTests : IDisposable
 {
     private const string Violation = "integrity_violation", Function = "FUNCTION f() RETURNS int LANGUAGE sql AS";

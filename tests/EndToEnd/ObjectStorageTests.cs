@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>Backups in an object storage, by real processes on both sides.</summary>
 [Trait("peer", "swift")]
+[Trait("turn", "1")]
 public sealed class ObjectStorageTests : IDisposable
 {
     private const string Shelf = $"s3://{ObjectStorage.Bucket}/night";

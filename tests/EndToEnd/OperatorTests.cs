@@ -6,6 +6,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>The product as its operator meets it: start, stop, console, refusals, the demo.</summary>
+[Trait("turn", "0")]
 public sealed class OperatorTests : IDisposable
 {
     private readonly TempDirectory directory = new();

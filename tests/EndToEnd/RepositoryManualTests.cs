@@ -5,6 +5,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>The commands of docs/operate/repositories.md, on a sharded cluster.</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "1")]
 public sealed class RepositoryManualTests : IDisposable
 {
     private static readonly ManualPage Page = ManualPage.Read("docs/operate/repositories.md");

@@ -5,6 +5,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>Pages whose shell blocks form one script run from top to bottom. Only the ports are replaced.</summary>
 [Trait("peer", "psql")]
+[Trait("turn", "1")]
 public sealed partial class ScriptPageTests : IDisposable
 {
     private readonly TempDirectory directory = new();

@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>Several clusters with one directory of backups and one archive, whole machines lost, and copies put back: each gets its own rows, all of them, or is told what is missing.</summary>
+[Trait("turn", "1")]
 public sealed class WhoseBackupTests : IDisposable
 {
     private readonly TempDirectory directory = new();

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd;
 /// Runs the programs of tests/Clients, each against a new instance. They assert their own results, and pass on PostgreSQL 15 as well.
 /// .ci/install-clients installs their packages.
 /// </summary>
+[Trait("turn", "1")]
 public class OrmTests
 {
     private const string SecondsMax = "600";

@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>All directories of a cluster are put somewhere else: new disks, new machines, volumes from snapshots. Then the same commands are said there.</summary>
+[Trait("turn", "1")]
 public sealed partial class MovedClusterTests : IDisposable
 {
     private const string Content = "SELECT count(*)::text || ' ' || sum(id)::text FROM rows";

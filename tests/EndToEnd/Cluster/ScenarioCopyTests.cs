@@ -9,6 +9,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// P2 and P6 in a cluster: copies of the directories of running instances, taken at different moments under load, start alone for rescue with everything that was
 /// acknowledged before they were begun; and given back to the running cluster they end equal to the others.
 /// </summary>
+[Trait("turn", "1")]
 public sealed class ScenarioCopyTests : IDisposable
 {
     private const string Content = "SELECT count(*), sum(id), sum(length(filler)) FROM rows";

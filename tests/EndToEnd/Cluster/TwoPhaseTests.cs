@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>An acknowledged PREPARE TRANSACTION is kept as a commit is, with its locks.</summary>
+[Trait("turn", "1")]
 public sealed class TwoPhaseTests : IDisposable
 {
     private const string Sum = "SELECT count(*) || ' ' || sum(v) FROM t";

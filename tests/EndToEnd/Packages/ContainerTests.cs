@@ -8,6 +8,7 @@ namespace Picodata.EndToEnd.Packages;
 /// <summary>Containers of the Dockerfile's image, started with the variables and arguments that the compose file and the chart give them.</summary>
 [Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
+[Trait("turn", "0")]
 public sealed class ContainerTests(ContainerImage image) : IClassFixture<ContainerImage>, IAsyncLifetime
 {
     private const string Console = "picodata admin --tuples-only data/admin.sock";

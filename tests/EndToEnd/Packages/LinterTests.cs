@@ -5,6 +5,7 @@ namespace Picodata.EndToEnd.Packages;
 /// <summary>Each kind of file in <c>packaging</c> is judged by the linter of its kind. The compose file and the chart meet their schemas in <see cref="ContainerTests"/>.</summary>
 [Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
+[Trait("turn", "0")]
 public sealed class LinterTests : IDisposable
 {
     private const string Chart = "helm/picodata --set image.repository=picodata,secretName=picodata";

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Packages;
 /// <summary>The .deb and the .rpm from installation to removal, under a real systemd, by the commands of the manual.</summary>
 [Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
+[Trait("turn", "0")]
 public sealed class ServiceTests : IAsyncLifetime
 {
     private const string Stored = "find /var/lib/picodata -type f -exec sha256sum {} + | sort; stat -c '%U %a' /var/lib/picodata";

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Packages;
 /// <summary>The packages that a user unpacks into his home, by the commands of the manual.</summary>
 [Collection(nameof(PackageTests))]
 [Trait("peer", "packaging")]
+[Trait("turn", "0")]
 public sealed class ToolAndArchiveTests : IDisposable
 {
     private const string Psql = "PGPASSWORD=T0psecret psql -h 127.0.0.1 -p 4327 -U admin";

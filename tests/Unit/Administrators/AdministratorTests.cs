@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.Unit.Administrators;
 
 /// <summary>Random sequences of what administrators do, on modelled disks: each ends with all rows, or with a refusal whose remedy works.</summary>
+[Trait("speed", "slow")]
 public sealed class AdministratorTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Xunit;
 namespace Picodata.Unit.Backup;
 
 /// <summary>A large transaction goes from the log to the archive and to an incremental backup without copies, and is restored.</summary>
+[Trait("speed", "slow")]
 public sealed class LargeTransactionTests
 {
     private const int Rows = 40, RowBytes = 900_000;

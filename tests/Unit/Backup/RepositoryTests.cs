@@ -10,6 +10,7 @@ using static Picodata.Unit.Backup.ArchivedHistory;
 namespace Picodata.Unit.Backup;
 
 /// <summary>Copies of backups and archives, parity, and restores from repositories that are all damaged.</summary>
+[Trait("speed", "slow")]
 public sealed class RepositoryTests
 {
     private const string Second = "/second/backup", SecondArchive = "/second/archive";

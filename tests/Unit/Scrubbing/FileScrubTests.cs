@@ -10,6 +10,7 @@ using Xunit;
 namespace Picodata.Unit.Scrubbing;
 
 /// <summary>A running database finds damage in its files, and replaces them from memory.</summary>
+[Trait("speed", "slow")]
 public sealed class FileScrubTests
 {
     private const uint Table = 2000, Local = 2001;

@@ -8,6 +8,7 @@ using Xunit;
 namespace Picodata.Unit.Scrubbing;
 
 /// <summary>Backups and archives are checked without their keys.</summary>
+[Trait("speed", "slow")]
 public sealed class RepositoryScrubTests
 {
     private static readonly string Logs = $"/archive/{ArchivedHistory.Cluster:D}";

@@ -6,6 +6,7 @@ using static Picodata.Unit.Storage.TestEngine;
 namespace Picodata.Unit.Storage;
 
 /// <summary>A large commit builds its trees without the engine lock, while other commits change the same tables.</summary>
+[Trait("speed", "slow")]
 public sealed class CommitForkTests : IDisposable
 {
     private const uint Table = SystemSpaces.FirstUserSpace;

@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.Unit.Structure;
 
 /// <summary>No folder uses a folder of a higher layer, so the folders of a project have no cycle.</summary>
+[Trait("speed", "slow")]
 public sealed class LayerTests : IDisposable
 {
     private readonly DirectoryInfo sample = Directory.CreateTempSubdirectory("layers-");

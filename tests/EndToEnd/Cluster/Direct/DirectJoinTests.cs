@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Joins and subqueries whose tables are all read by keys of one bucket are direct, and give what the home gives.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "2")]
 public sealed class DirectJoinTests(DirectCluster cluster)
 {
     private static readonly string[] WithKeys =

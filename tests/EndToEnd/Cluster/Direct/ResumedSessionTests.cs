@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>A connection at rest outlives the home's primary, and is the same afterwards. One that could not be ends (docs/operate/sharding.md).</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "1")]
 public sealed class ResumedSessionTests
 {
     private static readonly string[] Unmovable =

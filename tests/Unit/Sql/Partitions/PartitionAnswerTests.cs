@@ -7,6 +7,7 @@ using Xunit;
 namespace Picodata.Unit.Sql.Partitions;
 
 /// <summary>A partitioned table answers random statements as a plain table does, wherever its rows are stored.</summary>
+[Trait("speed", "slow")]
 public sealed class PartitionAnswerTests
 {
     private const int Statements = 150;

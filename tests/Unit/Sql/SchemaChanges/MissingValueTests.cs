@@ -8,6 +8,7 @@ using Xunit;
 namespace Picodata.Unit.Sql.SchemaChanges;
 
 /// <summary>ADD COLUMN with a constant default writes no row, and every later statement sees the default in the older rows.</summary>
+[Trait("speed", "slow")]
 public sealed class MissingValueTests
 {
     private const string Added = "add c int not null default 7, add s varchar(5) default 'old', add n numeric(5, 2) default 1.5, "

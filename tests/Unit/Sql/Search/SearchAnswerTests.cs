@@ -8,6 +8,7 @@ using Xunit;
 namespace Picodata.Unit.Sql.Search;
 
 /// <summary>A table with search indexes answers as the same table without them, whatever was written before or meanwhile.</summary>
+[Trait("speed", "slow")]
 public sealed class SearchAnswerTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using Xunit;
 namespace Picodata.Unit.Sql.Session;
 
 /// <summary>Concurrent transactions never both commit rows that an exclusion constraint forbids.</summary>
+[Trait("speed", "slow")]
 public sealed class ExclusionConcurrencyTests
 {
     private const string Book = "insert into t (room, during) values ";

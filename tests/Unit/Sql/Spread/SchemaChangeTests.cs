@@ -8,6 +8,7 @@ using Xunit;
 namespace Picodata.Unit.Sql.Spread;
 
 /// <summary>The rules of docs/internals/schema-changes.md. Each change must end as it does on one replicaset.</summary>
+[Trait("speed", "slow")]
 public sealed class SchemaChangeTests
 {
     private const string Tables = """
