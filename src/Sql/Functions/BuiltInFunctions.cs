@@ -13,6 +13,7 @@ internal static class BuiltInFunctions
         UnicodeForms.Add(builder);
         ByteFunctions.Add(builder);
         ExtensionFunctions.Add(builder);
+        HashFunctions.Add(builder);
         BitFunctions.Add(builder);
         InetFunctions.Add(builder);
         LsnFunctions.Add(builder);

@@ -188,3 +188,7 @@ SELECT name FROM pg_settings WHERE name IN ('seed', 'role', 'is_superuser');
 SHOW app.never_set;
 SET server_version = '1';
 RESET ALL;
+
+SET {{jit_optimize_above_cost = -1|effective_cache_size = '1GB'|temp_buffers = '16MB'|tcp_keepalives_idle = 60|default_statistics_target = 0|client_connection_check_interval = 0}};
+SHOW {{jit_optimize_above_cost|effective_cache_size|temp_buffers|autovacuum_naptime}};
+RESET ALL;

@@ -19,9 +19,9 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
     {
         CheckNames(call);
         var candidates = new List<CallCandidate>();
-        bool isOfExtension = TrigramFunctions.HasName(call.Name.Name);
+        bool comesLast = TrigramFunctions.HasName(call.Name.Name) || HashFunctions.HasName(call.Name.Name);
         foreach (SchemaDef schema in catalog.SchemasOfFunctions(call.Name.Schema)
-            .OrderBy(schema => isOfExtension && schema.Oid == CatalogOids.PgCatalog))
+            .OrderBy(schema => comesLast && schema.Oid == CatalogOids.PgCatalog))
         {
             IEnumerable<CallCandidate> own = schema.Oid != CatalogOids.PgCatalog
                 ? catalog.StoredRoutines.Named(schema.Oid, call.Name.Name).Select(function => Arrange(function, call, catalog, isProcedure)).OfType<CallCandidate>()

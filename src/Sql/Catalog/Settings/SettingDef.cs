@@ -20,10 +20,15 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
     private static readonly (string Suffix, double Kilobytes)[] MemoryUnits =
         [("B", 1.0 / 1024), ("kB", 1), ("MB", 1024), ("GB", 1 << 20), ("TB", 1 << 30)];
 
+    private static readonly (string Suffix, double Seconds)[] UnitsInSeconds =
+        [.. TimeUnits.Select(unit => (unit.Suffix, unit.Milliseconds / 1000))];
+
+    private (string Suffix, double Size)[] Units => Unit switch { "ms" => TimeUnits, "s" => UnitsInSeconds, _ => MemoryUnits };
+
     /// <summary>Values of an enum.</summary>
     public string[] Values { get; init; } = [];
 
-    /// <summary>ms or kB: the unit of plain numbers; null when there is none.</summary>
+    /// <summary>ms, s or kB: the unit of plain numbers; null when there is none.</summary>
     public string? Unit { get; init; }
 
     public double Min { get; init; } = int.MinValue;
@@ -193,7 +198,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
             return value;
         }
 
-        foreach ((string suffix, double size) in (Unit == "ms" ? TimeUnits : MemoryUnits).Reverse())
+        foreach ((string suffix, double size) in Units.Reverse())
         {
             if (Math.Round(number, 6) % (decimal)size == 0)
             {
@@ -233,7 +238,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         double factor = 1;
         if (Unit is not null)
         {
-            foreach ((string suffix, double size) in (Unit == "ms" ? TimeUnits : MemoryUnits).OrderByDescending(unit => unit.Item1.Length))
+            foreach ((string suffix, double size) in Units.OrderByDescending(unit => unit.Item1.Length))
             {
                 if (digits.EndsWith(suffix, StringComparison.Ordinal))
                 {
@@ -248,7 +253,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         {
             string? hint = Unit switch
             {
-                "ms" => "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".",
+                "ms" or "s" => "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\".",
                 "kB" => "Valid units for this parameter are \"B\", \"kB\", \"MB\", \"GB\", and \"TB\".",
                 _ => null,
             };

@@ -3,6 +3,9 @@ namespace Picodata.Sql;
 /// <summary>Settings by which scripts tune PostgreSQL. No answer depends on them: they are checked and kept, with a notice.</summary>
 internal static class TuningSettings
 {
+    private const string NoJit = "statements are not compiled to machine code";
+    private const string OwnKeepalive = "a vanished client is detected within 90 seconds";
+
     private static readonly string[] PlanSwitches =
     [
         "enable_async_append", "enable_bitmapscan", "enable_gathermerge", "enable_hashagg", "enable_incremental_sort", "enable_indexonlyscan",
@@ -16,11 +19,28 @@ internal static class TuningSettings
         ("parallel_tuple_cost", "0.1"), ("seq_page_cost", "1"),
     ];
 
+    private static readonly (string Name, string Default)[] JitCosts =
+        [("jit_above_cost", "100000"), ("jit_inline_above_cost", "500000"), ("jit_optimize_above_cost", "500000")];
+
+    private static readonly (string Name, string? Unit)[] Keepalives =
+    [
+        ("client_connection_check_interval", "ms"), ("tcp_keepalives_count", null), ("tcp_keepalives_idle", "s"),
+        ("tcp_keepalives_interval", "s"), ("tcp_user_timeout", "ms"),
+    ];
+
     /// <summary>The parameters are the reasons why settings of each kind have no effect.</summary>
     public static SettingDef[] Of(string plans, string memory, string disk) =>
     [
         .. PlanSwitches.Select(name => new SettingDef(name, SettingKind.Bool, "on") { WithoutEffect = plans }),
         .. Costs.Select(cost => new SettingDef(cost.Name, SettingKind.Real, cost.Default) { Min = 0, Max = double.MaxValue, WithoutEffect = plans }),
+        .. JitCosts.Select(cost =>
+            new SettingDef(cost.Name, SettingKind.Real, cost.Default) { Min = -1, Max = double.MaxValue, WithoutEffect = NoJit }),
+        .. Keepalives.Select(one =>
+            new SettingDef(one.Name, SettingKind.Integer, "0") { Unit = one.Unit, Min = 0, WithoutEffect = OwnKeepalive }),
+        new("autovacuum_naptime", SettingKind.Integer, "60") { Unit = "s", IsReadOnly = true },
+        new("default_statistics_target", SettingKind.Integer, "100") { Min = 1, Max = 10_000, WithoutEffect = plans },
+        new("effective_cache_size", SettingKind.Integer, "4194304") { Unit = "kB", Min = 8, WithoutEffect = disk },
+        new("temp_buffers", SettingKind.Integer, "8192") { Unit = "kB", Min = 800, WithoutEffect = disk },
         new("constraint_exclusion", SettingKind.Enum, "partition") { Values = ["partition", "on", "off"], WithoutEffect = plans },
         new("cursor_tuple_fraction", SettingKind.Real, "0.1") { Min = 0, Max = 1, WithoutEffect = plans },
         new("deadlock_timeout", SettingKind.Integer, "1000") { Unit = "ms", Min = 1, WithoutEffect = "deadlocks are found at once" },
