@@ -13,7 +13,8 @@ internal static class RowAddress
 {
     public const string Column = "ctid";
 
-    private const int UnusedBits = 16;
+    /// <summary>Negative keys count upwards from this number. Tools take block 4294967295 for the end of a table, so it stays empty.</summary>
+    private const long FirstOfNegative = 1L << 47, LeastKey = -FirstOfNegative + (1L << 16);
 
     private static readonly FunctionDef OfKey = new() { Name = Column, Parameters = [SqlType.Int8], Result = SqlType.Tid };
 
@@ -44,10 +45,13 @@ internal static class RowAddress
 
     private static BoundExpression? KeyIn(BoundExpression expression) => expression is BoundCall call && ReferenceEquals(call.Function.Definition, OfKey) ? call.Arguments[0] : null;
 
-    private static BoundCall KeyOf(BoundExpression address) => Call(ToKey, address, (tid, _) => Datum.Int((long)(tid[0].As<PositionValue>().Number << UnusedBits) >> UnusedBits));
+    private static BoundCall KeyOf(BoundExpression address) => Call(ToKey, address, (tid, _) =>
+        Datum.Int(KeyAt((long)tid[0].As<PositionValue>().Number)));
 
-    private static Datum Of(long key) => (key << UnusedBits) >> UnusedBits == key
-        ? PositionValue.Tid((ulong)(key << UnusedBits) >> UnusedBits)
+    private static long KeyAt(long number) => number < FirstOfNegative ? number : FirstOfNegative - 1 - number;
+
+    private static Datum Of(long key) => key is >= LeastKey and < FirstOfNegative
+        ? PositionValue.Tid((ulong)(key >= 0 ? key : FirstOfNegative - 1 - key))
         : throw new DbException(SqlStates.FeatureNotSupported, $"ctid of the row with key {key} is not supported: the key needs more than 48 bits", hint: "Use the primary key.");
 
     private static BoundCall Call(FunctionDef definition, BoundExpression argument, ScalarBody body)

@@ -24,6 +24,6 @@ internal sealed partial class PlanCompiler
             MergeAction.Insert => Insert(node, new InsertedRows(null, [.. assignments.Select(assignment => assignment.Value)])),
             _ => Change(node, new ChangedRowsShape(source, locator, clause.Action == MergeAction.Delete, assignments)),
         };
-        return new MergeClauseShape(clause.IsMatched, Optional(clause.Condition), context => begin?.Invoke(context));
+        return new MergeClauseShape(clause.IsMatched, Optional(clause.Condition), clause.Action, context => begin?.Invoke(context));
     }
 }

@@ -7,6 +7,10 @@ namespace Picodata.Sql.Functions;
 /// <summary>Functions of PostgreSQL's extensions uuid-ossp and pgcrypto that are built in here.</summary>
 internal static class ExtensionFunctions
 {
+    /// <summary>True for a function of any extension. PostgreSQL would have it in the schema that CREATE EXTENSION chose.</summary>
+    public static bool HasName(string name) => TrigramFunctions.HasName(name) || name.StartsWith("uuid_", StringComparison.Ordinal)
+        || name is "digest" or "hmac" or "gen_random_uuid" or "pg_stat_statements_reset";
+
     public static void Add(FunctionBuilder builder)
     {
         SqlType uuid = SqlType.Uuid, text = SqlType.Text, bytes = SqlType.Bytea;

@@ -35,7 +35,9 @@ internal static class BackslashStrings
             if (token.Kind is TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString && sql.AsSpan(token.Start, token.Length).Contains('\\')
                 && Rewritten(sql, token, isBody: isInDo || previous.Keyword == Keyword.As, depth) is { } value)
             {
-                standard.Append(sql, copied, token.Start - copied).Append(sql[token.Start] is '\'' ? "'" : " '").Append(value.Replace("'", "''", StringComparison.Ordinal)).Append('\'');
+                string opening = sql[token.Start] is '\'' ? "'" : NationalStrings.Is(sql, token) ? "N'" : " '";
+                standard.Append(sql, copied, token.Start - copied).Append(opening)
+                    .Append(value.Replace("'", "''", StringComparison.Ordinal)).Append('\'');
                 copied = token.End;
             }
 

@@ -9,7 +9,7 @@ internal static class Identifiers
     public static string Quote(string name)
     {
         bool plain = name.Length > 0 && (char.IsAsciiLetterLower(name[0]) || name[0] == '_')
-            && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '$')
+            && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_')
             && (Keywords.Find(name) is var keyword && (keyword == Keyword.None || keyword > Keyword.LastColumnName));
         return plain ? name : "\"" + LargeText.Replace(name, "\"", "\"\"") + "\"";
     }

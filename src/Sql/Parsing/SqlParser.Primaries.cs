@@ -13,7 +13,9 @@ public sealed partial class SqlParser
             case TokenKind.Integer or TokenKind.Decimal or TokenKind.Float:
                 return ParseNumber();
             case TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString:
-                return new LiteralExpr(Datum.Text(StringValue()), SqlType.Unknown) { Position = position };
+                Token first = _tokens[_at];
+                return NationalStrings.Typed(
+                    _sql, first, new LiteralExpr(Datum.Text(StringValue()), SqlType.Unknown) { Position = position });
             case TokenKind.BitString:
                 return ParseBitString();
             case TokenKind.Parameter or TokenKind.Question:

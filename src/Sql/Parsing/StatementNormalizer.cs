@@ -107,7 +107,7 @@ public sealed class StatementNormalizer
             case TokenKind.Integer or TokenKind.Decimal:
                 return TakeNumber(sql.AsSpan(token.Start, token.Length), token.Kind);
             case TokenKind.String:
-                return previous.Kind != TokenKind.Word || IsBeforeValue(previous.Keyword)
+                return (previous.Kind != TokenKind.Word || IsBeforeValue(previous.Keyword)) && !NationalStrings.Is(sql, token)
                     ? next.Kind != TokenKind.String && TakeLiteral(new ExtractedLiteral(Datum.Text(StringLiterals.Value(sql, in token)), SqlType.Unknown))
                     : false;
             case TokenKind.Float or TokenKind.EscapeString or TokenKind.DollarString or TokenKind.BitString or TokenKind.Parameter

@@ -89,7 +89,7 @@ internal static class CommandTable
         Rows<ExecuteStatement>((on, execute, _, _) => on.Prepared.ExecuteAsync(execute)),
         Now<DeallocateStatement>((on, drop) => drop.Name is { } name ? on.Prepared.Deallocate(name) : on.Discard.DeallocateAll()),
         Rows<DeclareCursorStatement>((on, declare, sql, _) => AsResultAsync(on.Cursors.DeclareAsync(declare, sql, [], []))),
-        Rows<FetchStatement>((on, fetch, _, _) => new(on.Cursors.Fetch(fetch))),
+        Rows<FetchStatement>((on, fetch, _, _) => on.Cursors.FetchAsync(fetch)),
         Now<CloseCursorStatement>((on, close) => close.Cursor is { } name ? on.Cursors.Close(name) : on.Discard.CloseAll()),
 
         // The state of the session and of its transaction

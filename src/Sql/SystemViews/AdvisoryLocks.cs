@@ -28,8 +28,10 @@ public sealed class AdvisoryLocks
     private int transactionHolds;
 
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
-    internal void Lock(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer, EvaluationContext context)
+    /// <param name="limit">55P03 after this time; zero for no limit.</param>
+    internal void Lock(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer, TimeSpan limit, EvaluationContext context)
     {
+        long start = context.Time.GetTimestamp();
         lock (gate)
         {
             if (Grant(key, processId, scope, payer))
@@ -48,6 +50,11 @@ public sealed class AdvisoryLocks
                 while (!Grant(key, processId, scope, payer))
                 {
                     context.ThrowIfCancelled();
+                    if (limit > TimeSpan.Zero && context.Time.GetElapsedTime(start) >= limit)
+                    {
+                        throw new DbException(SqlStates.LockNotAvailable, "canceling statement due to lock timeout");
+                    }
+
                     Monitor.Wait(gate, WakeMilliseconds);
                 }
             }

@@ -167,6 +167,9 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>Of the instance.</summary>
     AdvisoryLocks AdvisoryLocks { get; }
 
+    /// <summary>The setting <c>lock_timeout</c>; zero for no limit.</summary>
+    TimeSpan LockTimeout => TimeSpan.Zero;
+
     /// <summary>Of the instance; null without a session.</summary>
     Storage.SearchIndexes? SearchIndexes => null;
 

@@ -61,7 +61,9 @@ internal static class SessionFunctions
                 AdvisoryLocks.LockScope Scope(EvaluationContext context) => new(shared, ofTransaction, ofTransaction ? context.System().TransactionStamp : 0);
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
-                    context.System().AdvisoryLocks.Lock(Key(arguments, context), Pid(context), Scope(context), context.System().Memory, context);
+                    ISystemAccess session = context.System();
+                    session.AdvisoryLocks.Lock(
+                        Key(arguments, context), Pid(context), Scope(context), session.Memory, session.LockTimeout, context);
                     return Datum.Text("");
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>

@@ -68,3 +68,10 @@ select pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::float from pg_stat_rep
 select set_config('bytea_output', 'hex', false) from pg_show_all_settings() where name = 'bytea_output';
 select * from pg_show_all_settings() where false;
 select coalesce(pg_stat_get_numscans('pg_class'::regclass), 0) >= 0;
+
+-- DuckDB reads a table by ranges of ctid
+create table app_signed (id int primary key);
+insert into app_signed values (-2147483648), (-1), (0), (1);
+select count(*) from app_signed where ctid between '(0,0)'::tid and '(4294967295,0)'::tid;
+delete from app_signed where ctid = (select ctid from app_signed where id = {{-1|-2147483648}}) returning id;
+drop table app_signed;

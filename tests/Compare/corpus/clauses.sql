@@ -19,7 +19,7 @@ select a[2], a[2:], a[:2], a[1:1], array[[id, g], [1, 2]], array(select id from 
 select row(id, t), (id, t), (cl).t, (cl).*, public.cl.id from cl;
 select {{nosuch.id|'a' collate nosuch}} from cl;
 -- differs: released-form
-select {{nosuch.cl.id|nosuch.cl.*|public.length('a')|1::public.int4|1::int4(3)|'a'::text(2)|1 operator(nosuch.+) 1|1 collate "C"}} from cl;
+select {{nosuch.cl.id|nosuch.cl.*|1::public.int4|1::int4(3)|'a'::text(2)|1 operator(nosuch.+) 1|1 collate "C"}} from cl;
 select trim({{|both|leading|trailing}} 'a' from t), substring(t {{from 2|for 1|from 1 for 1}}), position('b' in t), overlay(t placing 'x' from 1 for 2) from cl;
 select substr('\x6162'::bytea, {{-5|0|2}}{{|, 7|, 1}});
 select {{count(*)|count(all g)|count(distinct g)|sum(g) filter (where id > 1)|string_agg(t, '' order by id desc)|mode() within group (order by g desc)}} from cl;

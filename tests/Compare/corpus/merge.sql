@@ -26,3 +26,14 @@ WITH s AS (DELETE FROM mg_in RETURNING *) MERGE INTO mg_stock t USING s ON t.id 
 TABLE {{mg_in|mg_stock}};
 DROP VIEW mg_v;
 DROP TABLE mg_in, mg_stock;
+
+-- the order of statement triggers
+create table m_fired (id int primary key, v int);
+create table m_order (n serial, what text);
+create function m_note() returns trigger language plpgsql as $$ begin insert into m_order (what) values (tg_when || ' ' || tg_op); return null; end $$;
+create trigger m_before before insert or update or delete on m_fired for each statement execute function m_note();
+create trigger m_after after insert or update or delete on m_fired for each statement execute function m_note();
+merge into m_fired using (values (1)) s (x) on id = x {{when matched and v = 0 then delete when matched then update set v = 1 when not matched then insert values (x, 0)|when not matched then insert values (x, 0) when matched and v = 1 then update set v = 0 when matched then delete}};
+select what from m_order order by n;
+drop table m_fired, m_order;
+drop function m_note;

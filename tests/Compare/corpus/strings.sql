@@ -17,3 +17,14 @@ SELECT uuid_generate_v{{3|5}}(uuid_{{nil|ns_dns|ns_url|ns_oid|ns_x500}}(), 'пр
 SELECT digest('abc', a), hmac('abc', 'key', a) FROM unnest(ARRAY['md5', 'sha1', 'SHA256', 'sha512']) a;
 ROLLBACK;
 SELECT parse_ident('a.b[]', strict => false);
+
+-- N'...' is of type character
+create table s_town (name varchar(40));
+insert into s_town values (N'Perm '), (n'Omsk');
+select name, length(name) from s_town where name in ('Perm', N'Omsk  ') order by 1;
+select length(N'a  '), N'a ' = 'a', N'a ' || '|';
+drop table s_town;
+
+select hashtext({{''|'queue'|'twelve bytes'|'очередь заданий номер один'}}), hashtextextended('queue one', {{0|-7}});
+select hashint4({{0|-1|2147483647}}), hashint8({{-1|9223372036854775807}}), hashint4extended(5, 0), hashint8extended(-5000000000, 3);
+select public.{{lower('A')|count(*)|string_agg('a', ',')}};

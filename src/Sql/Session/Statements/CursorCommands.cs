@@ -76,9 +76,27 @@ internal sealed class CursorCommands(
         return "CLOSE CURSOR";
     }
 
+    /// <summary>As <see cref="Fetch"/>, and first starts the query of a portal that the client has bound but not executed.</summary>
+    public async ValueTask<UtilityResult> FetchAsync(FetchStatement fetch)
+    {
+        Portal portal = portals.FindCursor(fetch.Cursor);
+        if (portal is { State: PortalState.New, Statement.Planned.Statement: QueryStatement } && frame.Call is null)
+        {
+            portal.State = PortalState.Running;
+            portals.Attach(portal, await runner.StartAsync(portal.Statement.Planned, portal.Parameters));
+        }
+
+        return Fetch(fetch);
+    }
+
     public UtilityResult Fetch(FetchStatement fetch)
     {
         Portal cursor = portals.FindCursor(fetch.Cursor);
+        if (cursor.State == PortalState.New)
+        {
+            throw Refusals.Unsupported($"FETCH or MOVE in portal \"{cursor.Name}\" before its first Execute message", hint: null);
+        }
+
         if (ReferenceEquals(frame.Running, cursor))
         {
             frame.Settle();

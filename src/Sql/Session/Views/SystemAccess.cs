@@ -43,6 +43,8 @@ internal sealed class SystemAccess(
 
     AdvisoryLocks ISystemAccess.AdvisoryLocks => engine.AdvisoryLocks;
 
+    TimeSpan ISystemAccess.LockTimeout => settings.GetTime("lock_timeout");
+
     string ISystemAccess.User => rights.Actor.Name;
 
     string ISystemAccess.Database => login.Options.Database;

@@ -32,6 +32,21 @@ public sealed class AdvisoryLockTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("pg_advisory_lock")]
+    [InlineData("pg_advisory_xact_lock_shared")]
+    public async Task The_lock_timeout_ends_a_wait(string function)
+    {
+        await using SqlBench timed = await SqlBench.OpenAsync(clock: TimeProvider.System);
+        await using Execution.SqlClient holder = new(timed.Session()), waiter = new(timed.Session());
+        await holder.RunAsync("select pg_advisory_lock(42)");
+        await waiter.RunAsync("set lock_timeout = 10");
+
+        DbException error = await Assert.ThrowsAsync<DbException>(() => waiter.RunAsync($"select {function}(42)"));
+        Assert.Equal(SqlStates.LockNotAvailable, error.SqlState);
+        Assert.Equal("(1)", await holder.RunAsync("select count(*) from pg_locks where locktype = 'advisory'"));
+    }
+
+    [Theory]
     [InlineData("commit")]
     [InlineData("rollback")]
     [InlineData("select 1 / 0")]
