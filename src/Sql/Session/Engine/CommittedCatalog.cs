@@ -14,16 +14,7 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
     private long stateChanges;
 
     /// <summary>The newest committed catalog.</summary>
-    public CatalogState State
-    {
-        get
-        {
-            CatalogState current = Volatile.Read(ref state);
-            return current is not null && current.SchemaVersion == database.Schema.Version && Volatile.Read(ref stateChanges) == Changes
-                ? current
-                : Reload();
-        }
-    }
+    public CatalogState State => Current ?? NewestSince(0);
 
     /// <summary>The catalog that was loaded last. It may be outdated, but reading it cannot fail.</summary>
     public CatalogState Loaded => Volatile.Read(ref state);
@@ -35,6 +26,10 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
 
     public IReadOnlyList<TableTier> Tiers =>
         options.Tiers?.Invoke() ?? [new TableTier(options.Tier, options.BucketCount, IsDefault: true, HasInstances: true)];
+
+    /// <summary>The loaded catalog, unless it is outdated. The count is written last, and so is read first.</summary>
+    private CatalogState? Current =>
+        Volatile.Read(ref stateChanges) == Changes && Loaded is { } last && last.SchemaVersion == database.Schema.Version ? last : null;
 
     /// <summary>Counts the changes of the catalog, by sessions and by other writers.</summary>
     private long Changes => Volatile.Read(ref changes) + database.ForeignCatalogChanges;
@@ -48,12 +43,16 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
         transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), former ?? Loaded, SystemCatalog.Additions);
 
     /// <summary>A session announces its commit only after its locks are free.</summary>
-    private CatalogState NewestSince(long lsn) => State is var current && current.Lsn >= lsn ? current : Reload();
-
-    private CatalogState Reload()
+    private CatalogState NewestSince(long lsn)
     {
         lock (loading)
         {
+            // All sessions come here after a change, and the first one loads for the others.
+            if (Current is { } current && current.Lsn >= lsn)
+            {
+                return current;
+            }
+
             long seen = Changes;
             using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, true);
             transaction.BeginStatement();
