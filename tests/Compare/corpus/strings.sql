@@ -28,3 +28,4 @@ drop table s_town;
 select hashtext({{''|'queue'|'twelve bytes'|'очередь заданий номер один'}}), hashtextextended('queue one', {{0|-7}});
 select hashint4({{0|-1|2147483647}}), hashint8({{-1|9223372036854775807}}), hashint4extended(5, 0), hashint8extended(-5000000000, 3);
 select public.{{lower('A')|count(*)|string_agg('a', ',')}};
+create {{table s_named (a text default public.lower('A'))|table s_named (a text check (public.length(a) > 0))|view s_named as select public.upper('a')}};

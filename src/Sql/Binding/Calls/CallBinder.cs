@@ -21,7 +21,7 @@ internal static class CallBinder
             return stored;
         }
 
-        RequireSchemaOfBuiltIn(x, frame);
+        BuiltInSchema.Check(frame.Context.Catalog, x.Name.Schema, name, x.Position);
         x = NamedParameters.Arrange(x);
         if ((x is { Name.Schema: null, Over: null, IsVariadic: false } || JsonRecordBinder.MakesRowsOfJson(x))
             && SpecialFormBinder.TryBind(x, name, frame) is { } form)
@@ -118,23 +118,6 @@ internal static class CallBinder
             FunctionKind.Set => MakeSet(function, arguments, frame, x.Position),
             _ => MakeScalar(context, x, function, arguments),
         };
-    }
-
-    /// <summary>
-    /// A user's schema has no built-in function, except those of extensions. A stored definition keeps its meaning, because release 0.2.0
-    /// accepted such a name.
-    /// </summary>
-    private static void RequireSchemaOfBuiltIn(FunctionCallExpr x, ExpressionFrame frame)
-    {
-        (CatalogSnapshot catalog, string name) = (frame.Context.Catalog, x.Name.Name);
-        if (x.Name.Schema is { } schema && !catalog.Path.IsOfTexts && !catalog.SchemasFor(schema).Any(one => one.IsSystem)
-            && frame.Context.Functions.Exists(name) && !ExtensionFunctions.HasName(name) && catalog.FindUserType(schema, name) is null)
-        {
-            string types = string.Join(", ", BindArguments(x, frame).Select(argument => argument.Type.DisplayName));
-            throw new DbException(
-                SqlStates.UndefinedFunction, $"function {schema}.{name}({types}) does not exist",
-                hint: $"The built-in function is pg_catalog.{name}.", position: x.Position);
-        }
     }
 
     private static BoundExpression BindBuiltInCall(FunctionCallExpr x, string name, ExpressionFrame frame)

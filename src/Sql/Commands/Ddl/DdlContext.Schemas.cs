@@ -169,7 +169,23 @@ internal sealed partial class DdlContext
 
     /// <summary>The text of an expression or a query of this statement as the catalog keeps it (<see cref="CatalogSnapshot.OfTexts"/>).</summary>
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(text))]
-    public string? Keep(string? text) => text is null ? null : TextNames.Translate(text, Catalog, Catalog.OfTexts);
+    public string? Keep(string? text)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        foreach (TextName name in text.Contains('.', StringComparison.Ordinal) ? TextNames.In(text) : [])
+        {
+            if (name.Kind == NameKind.Function && TextNames.Resolve(Catalog, name) is null)
+            {
+                BuiltInSchema.Check(Catalog, name.Schema, name.Name);
+            }
+        }
+
+        return TextNames.Translate(text, Catalog, Catalog.OfTexts);
+    }
 
     /// <summary>A binder for texts that are kept in the catalog.</summary>
     public Binder BinderOfTexts(BindOptions? options = null) => new(Catalog.OfTexts, Functions.FunctionTable.BuiltIn, Evaluation, null, options);
