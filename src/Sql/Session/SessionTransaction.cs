@@ -28,9 +28,6 @@ internal sealed class SessionTransaction(
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
     private bool isStatementOpen;
-
-    /// <summary>The open statement was suspended. It does not see what the statements inside of it have written.</summary>
-    private bool isResumed;
     private bool hasCheckedMembers;
     private int channelsAtStatement;
 
@@ -154,7 +151,7 @@ internal sealed class SessionTransaction(
         Transaction current = Ensure();
         current.BeginStatement();
         channelsAtStatement = Channels.Mark;
-        (isStatementOpen, isResumed) = (true, false);
+        isStatementOpen = true;
         if (engine.IsStandby)
         {
             // definitions change without locks here: the statement keeps to those of its rows
@@ -226,7 +223,7 @@ internal sealed class SessionTransaction(
         {
             Storage!.Resume();
             Elsewhere?.Resume();
-            (isStatementOpen, isResumed, (WaitsForOwners, channelsAtStatement)) = (true, true, suspended.Pop());
+            (isStatementOpen, (WaitsForOwners, channelsAtStatement)) = (true, suspended.Pop());
         }
     }
 
@@ -267,7 +264,7 @@ internal sealed class SessionTransaction(
 
     /// <summary>True when a load would show more of other transactions' DDL. Not all DDL changes the version of the spaces.</summary>
     private bool IsOutdated(CatalogState own, Transaction current) =>
-        own.Lsn < engine.State.Lsn && (!current.HasView || own.Lsn < current.ViewLsn) && !(isStatementOpen && isResumed);
+        own.Lsn < engine.State.Lsn && (!current.HasView || own.Lsn < current.ViewLsn) && !current.IsResumed;
 
     private CatalogState LoadOwn()
     {

@@ -17,6 +17,9 @@ public sealed partial class Transaction
     /// <summary>True between <see cref="Suspend"/> and its <see cref="Resume"/>.</summary>
     public bool IsSuspended => suspended is not null;
 
+    /// <summary>True when the running statement was suspended. It does not see what the statements inside of it have written.</summary>
+    public bool IsResumed => Statement < lastStatement;
+
     public bool SharesView => suspended is { SharesView: true };
 
     /// <summary>Sets the running statement aside. Others may begin and end until <see cref="Resume"/>.</summary>

@@ -23,6 +23,9 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
     private (uint Space, uint Id, string Name) invalid;
     private bool isFilled, hasMoved;
 
+    /// <summary>Why the index is built under a lock. It stays when an attempt has brought the table's rows to the home.</summary>
+    private string? obstacle;
+
     /// <summary>True when <see cref="Create"/> has made an invalid index. <see cref="Validate"/> must follow its commit.</summary>
     public bool NeedsValidation => backfill is not null;
 
@@ -35,7 +38,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
 
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         bool needsTree = IndexDefinitions.Obstacle(table, definition, expressions) is null;
-        string? obstacle = Obstacle(context, table, definition, needsTree);
+        obstacle ??= Obstacle(context, table, definition, needsTree);
         if (obstacle is not null || !needsTree)
         {
             IndexDdl.Create(context, statement);

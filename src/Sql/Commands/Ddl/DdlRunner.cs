@@ -117,7 +117,7 @@ internal sealed class DdlRunner(
 
             context.LockChanges();
         }
-        catch (Exception error) when (MayComeFromOtherDdl(error) && ++doubts <= MostDoubts)
+        catch (Exception error) when (StatementLocks.MayComeFromOthers(error) && ++doubts <= MostDoubts)
         {
             context.Locks.RepeatIfOutdated();
             throw;
@@ -139,11 +139,6 @@ internal sealed class DdlRunner(
         transaction.MarkDdl(context.AuditedChanges, isShared);
         return tag;
     }
-
-    /// <summary>An object that another transaction creates or drops meanwhile causes errors about names, or breaks an assumption.</summary>
-    private static bool MayComeFromOtherDdl(Exception error) => error is DbException known
-        ? known.SqlState[..2] is "42" or "2B" or "3F" or "XX"
-        : error is not (LockWaitException or RowsElsewhereException or UnclaimedPlaceException or OperationCanceledException);
 
     /// <summary>True when default privileges apply. ALTER TABLE creates the sequences of new columns.</summary>
     private static bool MakesObjects(Statement statement) => statement

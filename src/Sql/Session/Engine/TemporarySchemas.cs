@@ -170,14 +170,23 @@ internal sealed class TemporarySchemas(
     private void Drop(Transaction transaction, uint[] schemas)
     {
         DdlContext context = ContextWithoutSession(transaction);
-        foreach (SchemaDef schema in schemas.Select(context.Catalog.FindSchema).OfType<SchemaDef>())
+        try
         {
-            context.Visit(schema.Database);
-            context.Evaluation.Types.Names = new CatalogNames(context.Catalog);
-            SchemaDdl.Delete(context, schema);
+            foreach (SchemaDef schema in schemas.Select(context.Catalog.FindSchema).OfType<SchemaDef>())
+            {
+                context.Visit(schema.Database);
+                context.Evaluation.Types.Names = new CatalogNames(context.Catalog);
+                SchemaDdl.Delete(context, schema);
+            }
+
+            context.LockChanges();
+        }
+        catch (Exception error) when (StatementLocks.MayComeFromOthers(error))
+        {
+            context.Locks.RepeatIfOutdated();
+            throw;
         }
 
-        context.LockChanges();
         transaction.EndStatement();
         long number = transaction.Commit();
         committed.MarkChanged();

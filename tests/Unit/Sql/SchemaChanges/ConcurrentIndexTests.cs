@@ -113,6 +113,15 @@ public sealed class ConcurrentIndexTests
     }
 
     [Fact]
+    public async Task A_unique_index_without_the_distribution_key_says_that_writers_wait()
+    {
+        await using Sessions s = await OpenAsync(replicasets: 2);
+        await s.B.RunAsync("create unique index concurrently tw on t (w)");
+
+        Assert.Contains("for a unique index without the distribution key", Assert.Single(s.B.Notices));
+    }
+
+    [Fact]
     public async Task Users_of_a_partitioned_table_pass_while_a_partition_gets_its_index()
     {
         await using Sessions s = await OpenAsync();

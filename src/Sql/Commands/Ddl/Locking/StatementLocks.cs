@@ -59,6 +59,11 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
         }
     }
 
+    /// <summary>An object that another transaction creates or drops meanwhile causes errors about names, or breaks an assumption.</summary>
+    public static bool MayComeFromOthers(Exception error) => error is DbException known
+        ? known.SqlState[..2] is "42" or "2B" or "3F" or "XX"
+        : error is not (LockWaitException or RowsElsewhereException or UnclaimedPlaceException or OperationCanceledException);
+
     /// <summary>
     /// Call this when the statement has failed. It runs again if other DDL has committed meanwhile, which may be the cause: the catalog
     /// is loaded again in the middle of a statement, before all locks are held.
