@@ -10,7 +10,7 @@ internal sealed class MixedRun(string root, int seconds, int rows)
 {
     private const int Rate = 500, Million = 1_000_000;
 
-    /// <summary>A shorter run would end before the large UPDATE commits.</summary>
+    /// <summary>A shorter run has too few statements for a p99.</summary>
     private const int LeastSeconds = 8;
 
     /// <summary>Each kind has clients of its own: a write waits for all that the log has before it, and a read need not.</summary>
@@ -89,26 +89,29 @@ internal sealed class MixedRun(string root, int seconds, int rows)
     /// <summary>For each kind the milliseconds of its statements in order, while the work is done again and again.</summary>
     private double[][] Measure(SqlPeer peer, Action? work)
     {
-        Task<double[][]> shorts = Task.WhenAll(Shorts.Select(kind => Task.Run(() => Ask(peer, kind.Sql))));
-        int runs = 0;
-        for (; work is not null && !shorts.IsCompleted; runs++)
+        // A measurement that ends during the work's first run misses its commit, so it is repeated with twice the time.
+        for (int length = Math.Max(seconds, LeastSeconds); ; length *= 2)
         {
-            work();
-        }
+            Task<double[][]> shorts = Task.WhenAll(Shorts.Select(kind => Task.Run(() => Ask(peer, kind.Sql, length))));
+            int runs = 0;
+            for (; work is not null && !shorts.IsCompleted; runs++)
+            {
+                work();
+            }
 
-        if (runs == 1)
-        {
-            Console.WriteLine("   the next work outlasted the measurement, so its figures may miss its commit; raise --seconds");
+            double[][] times = shorts.GetAwaiter().GetResult();
+            if (runs != 1)
+            {
+                return times;
+            }
         }
-
-        return shorts.GetAwaiter().GetResult();
     }
 
-    private double[] Ask(SqlPeer peer, string sql)
+    private double[] Ask(SqlPeer peer, string sql, int length)
     {
         string folder = Directory.CreateDirectory(Path.Combine(root, Path.GetRandomFileName())).FullName, script = Path.Combine(folder, "script");
         File.WriteAllText(script, $"\\set aid random(1, 50000)\n{sql};\n");
-        peer.PgBench("-n", "-c", "4", "-M", "prepared", "-R", $"{Rate}", "-T", $"{Math.Max(seconds, LeastSeconds)}", "-f", script, "-l", $"--log-prefix={folder}/log");
+        peer.PgBench("-n", "-c", "4", "-M", "prepared", "-R", $"{Rate}", "-T", $"{length}", "-f", script, "-l", $"--log-prefix={folder}/log");
         return [.. Directory.GetFiles(folder, "log*").SelectMany(File.ReadLines).Select(line => double.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture) / 1000).Order()];
     }
 }
