@@ -55,6 +55,7 @@ internal sealed partial class DdlContext
         }
 
         Gate.RequireCreateIn(schema, kind, name.Name);
+        Locks.Written.Links.Add(CatalogPart.Members(schema.Oid));
         return Schema = schema;
     }
 
@@ -87,6 +88,7 @@ internal sealed partial class DdlContext
         }
 
         Gate.RequireCreateIn(schema, kind, name);
+        Locks.Written.Links.Add(CatalogPart.Members(schema.Oid));
         return schema;
     }
 

@@ -127,7 +127,11 @@ internal sealed partial class DdlContext
         ? isKnown
         : knownVersions[feature.Since] = MemberVersions.Know(Transaction, feature);
 
-    public void Reload() => (State, writesAtLoad) = (Seen(reload()), Transaction.WriteCount);
+    public void Reload()
+    {
+        (State, writesAtLoad) = (Seen(reload()), Transaction.WriteCount);
+        Locks.NoteLoaded(State);
+    }
 
     /// <summary>Every statement that changes the catalog ends with this. See <see cref="StatementLocks.LockChanges"/>.</summary>
     public void LockChanges()
@@ -344,8 +348,12 @@ internal sealed partial class DdlContext
         PutPicoTable(table.SpaceId, name, table.Distribution, columns, table.Owner, isUnlogged ?? table.IsUnlogged);
     }
 
-    public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged) =>
+    public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged)
+    {
+        Locks.Written.Links.UnionWith(
+            columns.Select(column => CatalogListing.OwnerOf(column.DeclaredType)).Where(oid => oid != 0).Select(CatalogPart.Definition));
         Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, StoredNames.Choose(Catalog, SchemaOf(CatalogOids.Table(id)), name, CatalogOids.Table(id)), distribution, columns, owner, isUnlogged));
+    }
 
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
     public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)

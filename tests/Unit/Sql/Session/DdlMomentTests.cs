@@ -90,6 +90,29 @@ public sealed class DdlMomentTests
         Assert.Equal("(1,1,5)", await client.RunAsync("select * from t"));
     }
 
+    [Theory]
+    [InlineData("drop schema app", "create table app.made (k int)")]
+    [InlineData("drop schema app", "create view app.made as select 1")]
+    [InlineData("drop schema app", "create function app.made() returns int language sql as 'select 1'")]
+    [InlineData("drop schema app", "alter table t set schema app")]
+    [InlineData("drop table t", "create view made as select k from t")]
+    [InlineData("alter table t rename to other", "create view made as select k from t")]
+    [InlineData("drop function one", "create table made (k int default one())")]
+    [InlineData("drop function one", "alter table t add check (k > one()) not valid")]
+    [InlineData("drop type mood cascade", "create table made (like t)")]
+    public async Task A_statement_runs_again_when_what_it_builds_on_has_gone(string meanwhile, string statement)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var other = new SqlClient(bench.Session());
+        await other.RunAsync("create schema app; create type mood as enum ('a'); create table t (k int primary key, m mood)");
+        await other.RunAsync("create function one() returns int language sql immutable as 'select 1'");
+        using Transaction transaction = bench.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        DdlContext context = Begin(bench, transaction);
+        await other.RunAsync(meanwhile);
+
+        Assert.True(Assert.Throws<LockWaitException>(() => Run(context, statement)).Wait.IsCompletedSuccessfully);
+    }
+
     [Fact]
     public async Task A_statement_counts_only_its_own_objects_as_changed()
     {
@@ -123,17 +146,40 @@ public sealed class DdlMomentTests
         };
     }
 
+    /// <summary>One attempt, as <see cref="DdlRunner"/> makes it.</summary>
     private static void Run(DdlContext context, string statement)
     {
-        if (SqlParser.ParseStatement(statement) is AlterTableStatement alter)
+        try
         {
-            AlterTable.Run(context, alter);
+            Change(context, statement);
+            context.LockChanges();
         }
-        else
+        catch (Exception error) when (StatementLocks.MayComeFromOthers(error))
         {
-            CommentDdl.Run(context, (CommentStatement)SqlParser.ParseStatement(statement));
+            context.Locks.RepeatIfOutdated();
+            throw;
         }
+    }
 
-        context.LockChanges();
+    private static void Change(DdlContext context, string statement)
+    {
+        switch (SqlParser.ParseStatement(statement))
+        {
+            case AlterTableStatement alter:
+                AlterTable.Run(context, alter);
+                break;
+            case CreateTableStatement table:
+                CreateTable.Run(context, table);
+                break;
+            case CreateViewStatement view:
+                ViewDdl.Create(context, view);
+                break;
+            case CreateFunctionStatement function:
+                FunctionDdl.Create(context, function);
+                break;
+            case var comment:
+                CommentDdl.Run(context, (CommentStatement)comment);
+                break;
+        }
     }
 }

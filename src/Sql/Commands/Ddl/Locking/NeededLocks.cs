@@ -5,15 +5,20 @@ namespace Picodata.Sql.Commands;
 /// <summary>Finds the parts of the catalog that a change must lock, from the changed objects before and after it.</summary>
 internal sealed class NeededLocks
 {
-    private readonly CatalogSnapshot after;
+    private readonly IReadOnlyList<CatalogSnapshot> catalogs;
     private readonly HashSet<CatalogPart> exclusive = [], shared = [];
 
     /// <summary>The objects that the changed ones build on, as far as they are not yet in <see cref="shared"/>.</summary>
     private HashSet<uint> bases = [];
 
-    public NeededLocks(CatalogSnapshot before, CatalogSnapshot after, IReadOnlySet<uint> changed)
+    /// <param name="catalogs">
+    /// From the statement's beginning to its end. A name counts with its meaning in each, because others may have dropped or renamed its
+    /// object meanwhile.
+    /// </param>
+    public NeededLocks(IReadOnlyList<CatalogSnapshot> catalogs, IReadOnlySet<uint> changed)
     {
-        this.after = after;
+        this.catalogs = catalogs;
+        (CatalogSnapshot before, CatalogSnapshot after) = (catalogs[0], catalogs[^1]);
         ILookup<uint, CatalogObject> old = CatalogListing.Of(before, changed).ToLookup(one => one.Oid);
         ILookup<uint, CatalogObject> now = CatalogListing.Of(after, changed).ToLookup(one => one.Oid);
         foreach (uint oid in changed.Order())
@@ -93,19 +98,18 @@ internal sealed class NeededLocks
         bases.Add((one.Definition as SequenceDef)?.OwnerTableOid ?? 0);
         foreach (TextName name in one.Texts.OfType<string>().SelectMany(TextNames.In))
         {
-            if (TextNames.Resolve(after.OfTexts, name) is { IsSystem: false } schema)
-            {
-                bases.UnionWith(Meant(name, schema.Oid));
-            }
+            bases.UnionWith(catalogs.SelectMany(catalog =>
+                TextNames.Resolve(catalog.OfTexts, name) is { IsSystem: false } schema ? Meant(catalog, name, schema.Oid) : []));
         }
     }
 
     /// <summary>A call may mean any overload, or a cast to a type of that name. A leading underscore may mean an array.</summary>
-    private IEnumerable<uint> Meant(TextName name, uint schema) => name.Kind switch
+    private static IEnumerable<uint> Meant(CatalogSnapshot catalog, TextName name, uint schema) => name.Kind switch
     {
-        NameKind.Relation => [after.RelationIn(schema, name.Name)?.Oid ?? 0],
-        NameKind.Type => [CatalogListing.OwnerOf(after.TypeIn(schema, name.Name) ?? after.TypeIn(schema, name.Name[1..]))],
-        _ => [.. after.StoredRoutines.Named(schema, name.Name).Select(one => one.Oid), after.Types.Find(schema, name.Name)?.Type.Oid ?? 0],
+        NameKind.Relation => [catalog.RelationIn(schema, name.Name)?.Oid ?? 0],
+        NameKind.Type => [CatalogListing.OwnerOf(catalog.TypeIn(schema, name.Name) ?? catalog.TypeIn(schema, name.Name[1..]))],
+        _ => catalog.StoredRoutines.Named(schema, name.Name).Select(one => one.Oid)
+            .Append(catalog.Types.Find(schema, name.Name)?.Type.Oid ?? 0),
     };
 
     /// <summary>A view depends on the tables under the views that it reads, and on the types of their columns.</summary>
@@ -120,7 +124,8 @@ internal sealed class NeededLocks
             }
 
             bases = [];
-            foreach (CatalogObject whole in CatalogListing.Of(after, found).Where(one => one.Kind.Scope == KindScope.Whole))
+            foreach (CatalogObject whole in catalogs.SelectMany(catalog => CatalogListing.Of(catalog, found))
+                .Where(one => one.Kind.Scope == KindScope.Whole))
             {
                 shared.Add(CatalogPart.Members(whole.Schema!.Oid));
                 if (whole.Definition is not SequenceDef)

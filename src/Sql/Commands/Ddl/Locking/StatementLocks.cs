@@ -12,6 +12,9 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
     /// <summary>The statement has seen the commits up to this LSN from its beginning.</summary>
     private readonly long seen = transaction.HasView ? Math.Min(first.Lsn, transaction.ViewLsn) : first.Lsn;
 
+    /// <summary>The first catalog, and each later one that may show other DDL than the one before it.</summary>
+    private readonly List<CatalogState> catalogs = [first];
+
     public CatalogWriters Writers => writers;
 
     public WrittenObjects Written { get; } = new();
@@ -19,6 +22,15 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
     /// <summary>The oids of the objects that the statement has created, changed or dropped.</summary>
     /// <param name="last">The catalog with all writes of the statement.</param>
     public HashSet<uint> Changed(CatalogState last) => Written.Oids(first, last);
+
+    /// <summary>Call this for each catalog that the statement loads. Its texts may mean objects of any of them.</summary>
+    public void NoteLoaded(CatalogState catalog)
+    {
+        if (catalogs[^1].Lsn < writers.LastCommit && catalogs[^1].Lsn < catalog.Lsn)
+        {
+            catalogs.Add(catalog);
+        }
+    }
 
     /// <summary>Keeps others from changing a part, or from building on it, until the transaction ends.</summary>
     public void Exclude(CatalogPart part) => Take(part, isExclusive: true);
@@ -47,13 +59,13 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
             return;
         }
 
-        var needed = new NeededLocks(first.Catalog, last.Catalog, Changed(last));
+        var needed = new NeededLocks([.. catalogs.Append(last).Select(state => state.Catalog).Distinct()], Changed(last));
         foreach (CatalogPart part in needed.Exclusive)
         {
             Exclude(part);
         }
 
-        foreach (CatalogPart part in needed.Shared)
+        foreach (CatalogPart part in needed.Shared.Union(Written.Links))
         {
             Share(part);
         }

@@ -9,6 +9,12 @@ internal sealed class WrittenObjects
     private readonly HashSet<(uint Space, uint Id)> numbered = [];
     private readonly HashSet<string> keys = [];
 
+    /// <summary>
+    /// The schemas of new objects, and the types of written columns. A catalog that is loaded after another transaction has dropped one of
+    /// these no longer shows the link.
+    /// </summary>
+    public HashSet<CatalogPart> Links { get; } = [];
+
     public bool IsEmpty => numbered.Count + keys.Count == 0;
 
     /// <param name="rowOrKey">Its first field tells the object.</param>
