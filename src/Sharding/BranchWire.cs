@@ -212,7 +212,7 @@ internal enum BranchCall : byte
 
     Waiting = 67,
 
-    /// <summary>A call again, with a future row of <c>_index</c>. Since 0.3.0.</summary>
+    /// <summary>A call of the coordinator, with a future row of <c>_index</c>. Since 0.3.0.</summary>
     DraftIndex = 68,
 
     /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
