@@ -48,8 +48,8 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
     }
 
     /// <summary>
-    /// Locks all that a statement has changed, and all that the changed objects build on. No kind of statement needs locks of its own
-    /// for correctness: those that it takes earlier only save work.
+    /// Locks all that a statement has changed, and all that the changed objects build on. A link that the last catalog can lose must have
+    /// been noted or locked when the statement made it (docs/internals/schema-changes.md).
     /// </summary>
     /// <param name="last">The catalog with all writes of the statement.</param>
     public void LockChanges(CatalogState last)
