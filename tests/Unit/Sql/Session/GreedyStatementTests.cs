@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -8,6 +9,7 @@ namespace Picodata.Unit.Sql.Session;
 /// <summary>
 /// Statements whose work a client chooses with a few bytes. Each ends soon by itself or when it is cancelled: what has a bound must not take longer than the cancel may.
 /// </summary>
+[Collection(nameof(OwnProcess))]
 public sealed class GreedyStatementTests : IAsyncLifetime
 {
     /// <summary>Until the cancel, and behind it: a second, and what a machine adds that runs other tests beside.</summary>
@@ -102,13 +104,17 @@ public sealed class GreedyStatementTests : IAsyncLifetime
         foreach (string statement in Statements)
         {
             await using SqlClient client = server.Connect();
-            var watch = Stopwatch.StartNew();
             Task<string?> running = Task.Run(() => client.TryAsync(statement, SqlStates.QueryCanceled, SqlStates.OutOfMemory, SqlStates.ProgramLimitExceeded, SqlStates.NumericValueOutOfRange, SqlStates.InvalidRegularExpression, SqlStates.StatementTooComplex));
+
+            // A cancel that arrives before the statement has begun is ignored, as in PostgreSQL.
+            string state = $"select state from pg_stat_activity where pid = {client.ProcessId}";
+            await Poll.UntilAsync(async () => running.IsCompleted || await server.RunAsync(state) == "(active)", pauseMs: 1);
             if (await Task.WhenAny(running, Task.Delay(Before)) != running)
             {
                 client.Cancel();
             }
 
+            var watch = Stopwatch.StartNew();
             string outcome;
             try
             {
@@ -120,13 +126,13 @@ public sealed class GreedyStatementTests : IAsyncLifetime
             }
 
             TestContext.Current.TestOutputHelper?.WriteLine($"{watch.ElapsedMilliseconds,6} ms  {statement}  -> {outcome}");
-            if (watch.Elapsed > Before + Behind)
+            if (watch.Elapsed > Behind)
             {
                 late.Add($"{watch.ElapsedMilliseconds} ms: {statement} -> {outcome}");
             }
         }
 
-        Assert.Empty(late);
+        Assert.True(late.Count == 0, string.Join("; ", late));
     }
 
     [Fact]
