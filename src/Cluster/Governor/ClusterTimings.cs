@@ -64,6 +64,9 @@ public sealed record ClusterTimings
     /// <summary>Limit of one round to a majority. Well below the time after which a primary counts as silent: its next heartbeat is read when this one is answered.</summary>
     public TimeSpan RoundLimit { get; init; } = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A round that began this recently still gives leases. So the leader's rounds do not grow with the primaries.</summary>
+    public TimeSpan RoundReuse => HeartbeatInterval / 2;
+
     /// <summary>An instance that nothing was heard of for this long becomes Offline (<c>governor_auto_offline_timeout</c>).</summary>
     public TimeSpan AutoOffline { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -24,7 +24,7 @@ public sealed record InstanceSight(HeartbeatReport Report, bool IsConnected, Tim
 
 /// <summary>
 /// The leader's side of the service <c>heartbeat</c>: one stream from every instance, each heartbeat answered; a primary's answer carries a lease, which
-/// takes one round to a majority begun after the heartbeat arrived. Rounds are shared by all heartbeats that wait. Thread-safe.
+/// needs a recent round to a majority (<see cref="RoundSharing"/>). Thread-safe.
 /// A stream that closes is known at once (<see cref="WaitForChangeAsync"/>).
 /// </summary>
 public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProvider time)
@@ -42,7 +42,7 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
 
     private readonly Lock gate = new();
     private readonly Dictionary<string, Seat> seats = new(StringComparer.Ordinal);
-    private readonly RoundSharing rounds = new(catalog, ledger.Timings.RoundLimit, time);
+    private readonly RoundSharing rounds = new(catalog, ledger.Timings, time);
     private TaskCompletionSource changed = NewSignal();
 
     /// <summary>Forgets everything: a leadership begins.</summary>
@@ -214,79 +214,4 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
 
     /// <summary>Whoever waits for it yields first (it is completed by the threads that serve heartbeats).</summary>
     private static TaskCompletionSource NewSignal() => new();
-}
-
-/// <summary>
-/// Many callers, one round to a majority at a time: a caller gets the first round that begins after it came. A round counts when this instance led from its begin to its end:
-/// a barrier that a deposed leader passed on to its successor proves nothing about itself. The governor's row has to name that leadership: the ledger is kept for it (E4), and may
-/// still be open for an earlier one of this instance.
-/// </summary>
-internal sealed class RoundSharing(ICatalog catalog, TimeSpan limitOfOne, TimeProvider time)
-{
-    private readonly Lock gate = new();
-    private List<TaskCompletionSource<(long, CatalogImage?, bool)>> waiting = [];
-    private bool isRunning;
-
-    /// <summary>The timestamp before the round began, and the image that it proved; no image when the round failed.</summary>
-    public async Task<(long Start, CatalogImage? Image)> JoinAsync(CancellationToken cancel)
-    {
-        var mine = new TaskCompletionSource<(long, CatalogImage?, bool)>();
-        bool begin;
-        lock (gate)
-        {
-            waiting.Add(mine);
-            begin = !isRunning;
-            isRunning = true;
-        }
-
-        if (begin)
-        {
-            _ = RunAsync();
-        }
-
-        (long start, CatalogImage? image, bool isShared) = await mine.Task.WaitAsync(cancel);
-        if (isShared)
-        {
-            // the others of the party must not wait for what this one does next
-            await Task.Yield();
-        }
-
-        return (start, image);
-    }
-
-    private async Task RunAsync()
-    {
-        while (true)
-        {
-            List<TaskCompletionSource<(long, CatalogImage?, bool)>> party;
-            lock (gate)
-            {
-                if (waiting.Count == 0)
-                {
-                    isRunning = false;
-                    return;
-                }
-
-                (party, waiting) = (waiting, []);
-            }
-
-            long start = time.GetTimestamp(), term = catalog.Term;
-            CatalogImage? image = null;
-            try
-            {
-                using var limit = new TimeLimit(time, limitOfOne, CancellationToken.None);
-                CatalogImage current = await catalog.ReadBarrierAsync(limit.Token);
-                image = catalog.IsLeader && catalog.Term == term && ClusterModel.From(current).NumberProperty(GovernorLoop.GovernorKey) == term ? current : null;
-            }
-            catch (Exception)
-            {
-                // no majority: that is the answer, nobody gets a lease by this round
-            }
-
-            foreach (var one in party)
-            {
-                one.TrySetResult((start, image, party.Count > 1));
-            }
-        }
-    }
 }
