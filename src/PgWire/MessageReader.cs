@@ -4,13 +4,12 @@
 // 1. The pipe keeps what has arrived; nothing is allocated because of a length that was merely announced. A long body is
 //    gathered outside of it, in memory that is counted before it is allocated; when that is refused the body is thrown away.
 // 2. A length is checked against the limit of its type as soon as its five bytes are here.
-// 3. A body is handed out as one piece of memory, valid until the next call of TryRead or FillAsync. Only CopyData may be
+// 3. A body is handed out as one piece of memory, valid until the next call of TryRead or ReadAsync. Only CopyData may be
 //    read in pieces, as they arrive (TryReadHead, TryReadPiece), so that its size does not matter.
 // 4. After a FatalException the stream is not read again.
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.PgWire;
@@ -51,7 +50,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     /// <summary>Type of the message of which bytes have arrived that were not read yet; 0 when there are none.</summary>
     public byte NextType => _buffer.IsEmpty ? (byte)0 : _buffer.FirstSpan[0];
 
-    /// <summary>What has arrived and was not read yet; empty in the middle of a message. Valid until <see cref="FillAsync"/>.</summary>
+    /// <summary>What has arrived and was not read yet; empty in the middle of a message. Valid until <see cref="ReadAsync"/>.</summary>
     public ReadOnlySequence<byte> Unread => _long is { IsRead: false } || Remaining > 0 ? default : _buffer;
 
     /// <summary>Bytes that were read so far. Not to be asked while more are waited for.</summary>
@@ -175,8 +174,8 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         return true;
     }
 
-    /// <summary>Waits for more bytes.</summary>
-    public ValueTask<FillResult> FillAsync()
+    /// <summary>Waits for more bytes. The caller passes them to <see cref="Take"/>, which saves an async frame for each message.</summary>
+    public ValueTask<ReadResult> ReadAsync()
     {
         if (_reading)
         {
@@ -186,11 +185,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
             _buffer = default;
         }
 
-        ValueTask<ReadResult> read = pipe.ReadAsync();
-        return read.IsCompletedSuccessfully ? new ValueTask<FillResult>(Take(read.Result)) : Await(read);
-
-        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        async ValueTask<FillResult> Await(ValueTask<ReadResult> pending) => Take(await pending.ConfigureAwait(false));
+        return pipe.ReadAsync();
     }
 
     public void Dispose()
@@ -209,7 +204,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         }
     }
 
-    private FillResult Take(ReadResult result)
+    public FillResult Take(ReadResult result)
     {
         _buffer = result.Buffer;
         _arrived += _buffer.Length - _unread;

@@ -110,7 +110,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         FillResult result;
         try
         {
-            result = await _reader!.FillAsync().ConfigureAwait(false);
+            result = _reader!.Take(await _reader.ReadAsync().ConfigureAwait(false));
         }
         catch (Exception gone) when (IsLoss(gone))
         {

@@ -135,8 +135,15 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
+    /// <summary>Most waits have nothing to flush and no time limit, and so need no async frame of their own.</summary>
+    private ValueTask WaitAsync() => writer.Pending == 0 && session.IdleTimeLimit <= TimeSpan.Zero ? FillAsync() : FlushAndWaitAsync();
+
+    private ValueTask FillAsync() => Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
+        : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
+        : ListenAsync();
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask WaitAsync()
+    private async ValueTask FlushAndWaitAsync()
     {
         if (writer.Pending > 0)
         {
@@ -144,10 +151,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         bool clock = connection.StartIdleClock(session);
-        ValueTask filling = Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
-            : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
-            : ListenAsync();
-        await filling.ConfigureAwait(false);
+        await FillAsync().ConfigureAwait(false);
         if (clock)
         {
             connection.StopIdleClock();
