@@ -30,7 +30,8 @@ internal static class IndexShapes
     public static Dictionary<TableIndex, TableIndex> Pairs(TableDef parent, TableDef table)
     {
         var pairs = new Dictionary<TableIndex, TableIndex>();
-        ILookup<string, TableIndex> own = ClientView.IndexesOf(table).ToLookup(index => Of(table, index));
+        ILookup<string, TableIndex> own = ClientView.IndexesOf(table).Where(index => !index.Options.IsInvalid)
+            .ToLookup(index => Of(table, index));
         foreach (TableIndex above in ClientView.IndexesOf(parent).OrderByDescending(index => ClientView.IsConstraint(parent, index)))
         {
             bool needsConstraint = ClientView.IsConstraint(parent, above);

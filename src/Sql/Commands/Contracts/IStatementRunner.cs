@@ -37,7 +37,8 @@ internal interface IStatementRunner
 
     /// <summary>Begins a statement that holds a table's lock, at the home and on the replicasets that have its buckets.</summary>
     /// <param name="find">Looks the table up in the current catalog.</param>
-    Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode);
+    /// <param name="reads">False when the statement only writes rows by their keys.</param>
+    Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode, bool reads);
 
     /// <summary>Waits for a step that may complete on the thread of a socket or of the log.</summary>
     Resumed<bool> WaitAsync(ValueTask wait);

@@ -15,19 +15,16 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
     private const int FewChanges = 500;
 
     private readonly PatientLock firstLock = new(), lastLock = new();
-    private KeyBackfill? backfill;
     private IndexDraft? draft;
 
     /// <summary>The announced row of <c>_index</c>; empty while there is no draft.</summary>
     private byte[] draftRow = [];
-    private (uint Space, uint Id, string Name) invalid;
-    private bool isFilled, hasMoved;
 
     /// <summary>Why the index is built under a lock. It stays when an attempt has brought the table's rows to the home.</summary>
     private string? obstacle;
 
-    /// <summary>True when <see cref="Create"/> has made an invalid index. <see cref="Validate"/> must follow its commit.</summary>
-    public bool NeedsValidation => backfill is not null;
+    /// <summary>The index that <see cref="Create"/> has left for <see cref="KeyBackfill"/> and <see cref="Validate"/>, if any.</summary>
+    public InvalidIndex? Invalid { get; private set; }
 
     public void Create(DdlContext context)
     {
@@ -39,14 +36,17 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         bool needsTree = IndexDefinitions.Obstacle(table, definition, expressions) is null;
         obstacle ??= Obstacle(context, table, definition, needsTree);
-        if (obstacle is not null || !needsTree)
+        if (obstacle is not null)
         {
             IndexDdl.Create(context, statement);
-            if (obstacle is not null)
-            {
-                context.Notice(SqlStates.SuccessfulCompletion, $"CONCURRENTLY has no effect {obstacle}: writers wait for the index");
-            }
+            context.Notice(SqlStates.SuccessfulCompletion, $"CONCURRENTLY has no effect {obstacle}: writers wait for the index");
+            return;
+        }
 
+        if (!needsTree)
+        {
+            context.LockDefinition(table);
+            IndexDdl.CreateUnderLock(context, statement);
             return;
         }
 
@@ -58,11 +58,9 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         DraftElsewhere(context, table);
         CatchUp(context);
 
-        // Users of a partition lock its root first, and so does every change of a partition.
-        firstLock.Take(
-            context, context.Catalog.PartitionOf(table)?.Root.Table ?? table,
-            definition.IsComputed || table.IsInTree ? TableLockMode.Exclusive : TableLockMode.ShareWrite);
-        if (!definition.IsComputed || context.IsSpread(table))
+        TableLockMode mode = definition.IsComputed || table.IsInTree ? TableLockMode.Exclusive : TableLockMode.ShareWrite;
+        firstLock.Take(context, LockedFor(context, table), mode);
+        if (!definition.IsComputed)
         {
             IndexDdl.Create(context, statement);
             return;
@@ -74,18 +72,23 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         uint id = IndexDdl.Add(context, table, name, statement.IsUnique, parts, statement.Clauses, definition);
         IndexDdl.PutOptions(context, table, id, context.State.ExtrasOf(table.SpaceId).Indexes[id] with { IsInvalid = true });
         context.Audit(CatalogKind.Index, "create", "created", name);
-        (invalid, backfill) = ((table.SpaceId, id, name), new KeyBackfill(database));
+        Invalid = new InvalidIndex(table.SpaceId, id, name, DdlExecution.OfStatement(context));
     }
 
-    /// <summary>Fills the index's key fields, and lets queries use it.</summary>
+    /// <summary>Lets queries use the index, once its key fields are filled.</summary>
     public void Validate(DdlContext context)
     {
-        TableDef? table = context.Catalog.FindTableBySpace(invalid.Space);
-        TableIndex index = table?.Indexes.FirstOrDefault(one => (one.Storage.Id, one.Name) == (invalid.Id, invalid.Name))
-            ?? throw new DbException(SqlStates.UndefinedObject, $"index \"{invalid.Name}\" was dropped or renamed during its build");
-        context.Schema = context.Catalog.SchemaOf(table!);
-        context.Gate.Require(AccessCommand.CreateIndex, table!);
-        Validate(context, table!, index);
+        (TableDef table, TableIndex index) = Invalid!.In(context.Catalog);
+        context.Schema = context.Catalog.SchemaOf(table);
+        context.Gate.Require(AccessCommand.CreateIndex, table);
+        if (index.Options.IsInvalid)
+        {
+            lastLock.Take(context, LockedFor(context, table), TableLockMode.Exclusive);
+
+            // The table gets a new version, so that an older snapshot keeps the catalog in which the index is invalid.
+            context.PutTable(table, table.Name, table.Columns);
+            IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
+        }
     }
 
     /// <summary>Frees the draft here and at the replicas, unless the index takes it.</summary>
@@ -100,44 +103,17 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         (draft, draftRow) = (null, []);
     }
 
-    private void Validate(DdlContext context, TableDef table, TableIndex index)
-    {
-        if (!index.Options.IsInvalid)
-        {
-            return;
-        }
-
-        // Rows that have moved to another replicaset may be unfilled.
-        hasMoved |= context.IsSpread(table);
-        if (!hasMoved && !isFilled && backfill!.Continue(context, table, index) is { } pause)
-        {
-            throw new LockWaitException(pause);
-        }
-
-        isFilled = true;
-        lastLock.Take(context, table, TableLockMode.Exclusive);
-        if (hasMoved || context.IsSpread(table))
-        {
-            hasMoved = true;
-            KeyFields.Refill(context, table, index);
-            return;
-        }
-
-        // The table gets a new version, so that an older snapshot keeps the catalog in which the index is invalid.
-        context.PutTable(table, table.Name, table.Columns);
-        IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
-    }
+    /// <summary>Users of a partition lock its root first, and so does every change of a partition's rows or trees.</summary>
+    private static TableDef LockedFor(DdlContext context, TableDef table) => context.Catalog.PartitionOf(table)?.Root.Table ?? table;
 
     /// <param name="needsTree">A search index needs no lock on the table.</param>
     private string? Obstacle(DdlContext context, TableDef table, IndexDefinition definition, bool needsTree) =>
         !isOwnTransaction ? "in a transaction block, or above READ COMMITTED"
         : table.PartitionKey is not null || table.IsInRoot ? "on a partitioned table"
-        : table.IsInTree && (definition.IsComputed || !needsTree) ? "for this kind of index on a partition"
         : !needsTree ? null
         : !context.MembersKnow(ClusterFeature.ConcurrentIndexes) ? "while an instance runs an older version"
         : HasNoRoomForNulls() ? "for an expression index with NULLS NOT DISTINCT"
         : !context.IsSpread(table) && !context.MustLeaveHome(table) ? null
-        : definition.IsComputed ? "for a partial or expression index on a table with rows at other replicasets"
         : statement.IsUnique && table.RoutingKey.Except(definition.Keys.Select(key => key.Ordinal)).Any()
             ? "for a unique index without the distribution key"
             : null;

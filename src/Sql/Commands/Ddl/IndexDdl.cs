@@ -11,6 +11,12 @@ internal static class IndexDdl
     public static void Create(DdlContext context, CreateIndexStatement statement)
     {
         PartitionDdl.Lock(context, context.TableToChange(statement.Table, AccessCommand.CreateIndex));
+        CreateUnderLock(context, statement);
+    }
+
+    /// <summary>The caller has locked the table's definition. For a tree on a partition, it has also locked the root.</summary>
+    public static void CreateUnderLock(DdlContext context, CreateIndexStatement statement)
+    {
         if (Check(context, statement) is not var (table, name, definition))
         {
             return;

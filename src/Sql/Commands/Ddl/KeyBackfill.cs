@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
@@ -7,95 +8,156 @@ using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 namespace Picodata.Sql.Commands;
 
 /// <summary>
-/// Fills the <see cref="KeyFields"/> of an invalid index in the older rows, in short transactions of its own. Writers compute these fields
-/// too, so one pass in the order of the primary key is enough. It never queues for a lock, so it is in no deadlock.
+/// Fills the <see cref="KeyFields"/> of an invalid index in the older rows, in short transactions of the session. Writers compute these
+/// fields too, so one pass in the order of the primary key is enough, wherever the rows are or move. It never waits for a row's lock.
 /// </summary>
-internal sealed class KeyBackfill(Database database)
+internal sealed class KeyBackfill(
+    InvalidIndex target, ICommandTransaction transaction, IStatementRunner runner, ITransactionEnd end, EvaluationContext evaluation)
 {
     private const int MostWrites = 200, MostReads = 20_000, BatchesPerSync = 16;
 
     private static readonly TimeSpan LockedPause = TimeSpan.FromMilliseconds(10);
 
-    private readonly MsgPackWriter values = new(), changed = new(), key = new();
+    private readonly MsgPackWriter values = new(), written = new();
 
     /// <summary>The primary key of the last row that is filled, and the index that orders it.</summary>
     private (byte[] Key, IndexDef? Primary) position = ([], null);
 
-    private enum Outcome { More, Locked, Outdated, Done }
+    private (TableIndex Index, KeyFieldValues Fields)? compiled;
 
-    /// <summary>Fills some rows; 23505. Returns what to wait for before the next call, or null when all rows are filled.</summary>
-    public Task? Continue(DdlContext context, TableDef table, TableIndex index)
+    private enum Outcome { More, Locked, Done }
+
+    /// <summary>Returns when all rows are filled; 23505. A batch that meets another writer is repeated with half as many rows.</summary>
+    public async ValueTask RunAsync()
     {
-        IndexDef primary = table.PrimaryIndex!.Storage;
-        position = ReferenceEquals(position.Primary, primary) ? position : ([], primary);
-        var fields = new KeyFieldValues(table, index.Parts, index.Expressions!.Value);
-        using var execution = new DdlExecution(context, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
-        (Outcome outcome, long lsn) = (Outcome.More, 0);
-        for (int i = 0; i < BatchesPerSync && outcome == Outcome.More; i++)
+        (Outcome outcome, int size) = (Outcome.More, MostWrites);
+        for (int batch = 1; outcome != Outcome.Done; batch++)
         {
-            using Transaction batch = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-            batch.RowLockUse = RowLockUse.Report;
-            batch.BeginStatement();
-            outcome = batch.LockTable(table.SpaceId, TableLockMode.Write).Wait is not null ? Outcome.Locked
-                : !ReferenceEquals(batch.Schema.Space(table.SpaceId), table.Space) ? Outcome.Outdated
-                : Fill(batch, table, fields, execution.Context);
-            batch.EndStatement();
-            lsn = Math.Max(lsn, batch.Commit());
-        }
+            ExecutionContext context = await runner.BeginOnTableAsync(() => Find().Table, TableLockMode.Write, reads: true);
+            outcome = Fill(context, size);
+            if (outcome == Outcome.Locked)
+            {
+                transaction.RollbackStatement();
+            }
+            else
+            {
+                transaction.EndStatement();
+            }
 
-        return outcome switch
-        {
-            Outcome.Done => null,
-            Outcome.Locked => context.Evaluation.Time.PauseAsync(LockedPause).AsTask(),
-            _ => database.WaitCommittedAsync(lsn, CancellationToken.None).AsTask(),
-        };
+            await runner.WaitAsync(end.CommitAsync());
+            if (outcome == Outcome.Locked && size == 1)
+            {
+                await runner.WaitAsync(evaluation.Time.WaitAsync(LockedPause, runner.Token));
+            }
+            else if (batch % BatchesPerSync == 0)
+            {
+                await runner.WaitAsync(transaction.WaitShownAsync(runner.Token));
+            }
+
+            size = outcome == Outcome.Locked ? Math.Max(size / 2, 1) : Math.Min(size * 2, MostWrites);
+        }
     }
 
-    private Outcome Fill(Transaction batch, TableDef table, KeyFieldValues fields, ExecutionContext context)
+    private (TableDef Table, TableIndex Index) Find() => target.In(transaction.Catalog.Catalog);
+
+    private Outcome Fill(ExecutionContext context, int size)
     {
-        using IndexCursor rows = batch.OpenCursor(table.SpaceId, 0, new KeyRange(position.Key, false, default, true), descending: false);
+        (TableDef table, TableIndex index) = Find();
+        if (!index.Options.IsInvalid)
+        {
+            return Outcome.Done;
+        }
+
+        IndexDef primary = table.PrimaryIndex!.Storage;
+        position = ReferenceEquals(position.Primary, primary) ? position : ([], primary);
+        compiled = compiled?.Index == index ? compiled : (index, new KeyFieldValues(table, index.Parts, index.Expressions!.Value));
+        CodeOwner owner = DdlExecution.RunnerFor(transaction.Users, CodeOwner.Of(table), target.Creator);
+        using OwnerRights.Scope identity = evaluation.Feature<OwnerRights>().Assume(owner, transaction.Catalog, isMaintenance: true);
+        try
+        {
+            (List<ReadOnlyMemory<byte>> keys, List<byte[]> tuples, byte[]? last) = Read(context, table, compiled!.Value.Fields, size);
+            WriteResult result = context.Spread is { } spread
+                ? Write(spread.Transaction, table.Spread!, keys, tuples)
+                : Write(context.Transaction, table.SpaceId, keys, tuples);
+            if (result.Outcome == WriteOutcome.Duplicate)
+            {
+                throw new DbException(
+                    SqlStates.UniqueViolation, $"could not create unique index \"{index.Name}\"", "two rows have the same key",
+                    "The index is left invalid. Drop it, or remove the duplicates and run REINDEX.");
+            }
+
+            position.Key = result.Outcome == WriteOutcome.Done && last is not null ? last : position.Key;
+            return result.Outcome != WriteOutcome.Done ? Outcome.Locked : last is null ? Outcome.Done : Outcome.More;
+        }
+        finally
+        {
+            context.Transaction.StopWaiting();
+            context.End();
+        }
+    }
+
+    /// <summary>The next rows that lack their keys, as they must be, and the key of the last row read. That is null at the end.</summary>
+    private (List<ReadOnlyMemory<byte>> Keys, List<byte[]> Tuples, byte[]? Last) Read(
+        ExecutionContext context, TableDef table, KeyFieldValues fields, int size)
+    {
+        (List<ReadOnlyMemory<byte>> keys, List<byte[]> tuples) = ([], []);
+        using IndexCursor rows = context.OpenCursor(table.SpaceId, 0, new KeyRange(position.Key, false, default, true), descending: false);
         for (int read = 1; rows.MoveNext(); read++)
         {
             context.CheckCancelled();
-            if (!IsFilled(rows.Current, fields, context) && !TryFill(batch, table, rows.Current, fields, context))
+            values.Clear();
+            fields.Write(rows.Current, context, values);
+            if (!FieldRewrite.Stores(rows.Current, fields.Ordinals, values.WrittenSpan))
             {
-                return Outcome.Locked;
+                FieldRewrite.WriteChanged(table, rows.Current, fields.Ordinals, values.WrittenSpan, written);
+                tuples.Add(written.ToArray());
+                keys.Add(KeyOf(table, rows.Current));
             }
 
-            if (read == MostReads || batch.WriteCount == MostWrites)
+            if (read == MostReads || keys.Count == size)
             {
-                FieldRewrite.WriteKey(table, rows.Current, key);
-                position.Key = key.ToArray();
-                return Outcome.More;
+                return (keys, tuples, KeyOf(table, rows.Current));
             }
         }
 
-        return Outcome.Done;
+        return (keys, tuples, null);
     }
 
-    /// <summary>Leaves the row's right values in <see cref="values"/>.</summary>
-    private bool IsFilled(ReadOnlySpan<byte> tuple, KeyFieldValues fields, ExecutionContext context)
+    private byte[] KeyOf(TableDef table, ReadOnlySpan<byte> tuple)
     {
-        values.Clear();
-        fields.Write(tuple, context, values);
-        return FieldRewrite.Stores(tuple, fields.Ordinals, values.WrittenSpan);
+        FieldRewrite.WriteKey(table, tuple, written);
+        return written.ToArray();
     }
 
-    /// <summary>False when the row or its unique key is locked.</summary>
-    private bool TryFill(Transaction batch, TableDef table, ReadOnlySpan<byte> seen, KeyFieldValues fields, ExecutionContext context)
+    private static WriteResult Write(Transaction here, uint spaceId, List<ReadOnlyMemory<byte>> keys, List<byte[]> tuples)
     {
-        FieldRewrite.WriteKey(table, seen, key);
-        WriteResult result = batch.LockRow(table.SpaceId, key.WrittenSpan, isShown: false, out ReadOnlySpan<byte> latest);
-        if (result.Outcome == WriteOutcome.Done && (latest.SequenceEqual(seen) || !IsFilled(latest, fields, context)))
+        WriteResult result = default;
+        here.RowLockUse = RowLockUse.Report;
+        try
         {
-            FieldRewrite.WriteChanged(table, latest, fields.Ordinals, values.WrittenSpan, changed);
-            result = batch.Update(table.SpaceId, key.WrittenSpan, changed.WrittenSpan);
+            for (int i = 0; i < keys.Count && result.Outcome == WriteOutcome.Done; i++)
+            {
+                result = here.LockFound(spaceId, keys[i].Span, RowLockMode.NoKeyUpdate, out _);
+                result = result.Outcome == WriteOutcome.Done ? here.Update(spaceId, keys[i].Span, tuples[i]) : result;
+            }
+
+            return result;
+        }
+        finally
+        {
+            here.RowLockUse = RowLockUse.Queue;
+        }
+    }
+
+    private static WriteResult Write(IShardedTransaction all, SpreadTable table, List<ReadOnlyMemory<byte>> keys, List<byte[]> tuples)
+    {
+        WriteResult result = keys.Count == 0 ? default : all.LockAllFound(table, keys, RowLockMode.NoKeyUpdate, out _);
+        for (int i = 0; i < keys.Count && result.Outcome == WriteOutcome.Done; i++)
+        {
+            result = all.Update(table, keys[i].Span, tuples[i]);
         }
 
-        return result.Outcome == WriteOutcome.Duplicate
-            ? throw new DbException(
-                SqlStates.UniqueViolation, $"could not create unique index \"{result.Index!.Name}\"", "two rows have the same key",
-                "The index is left invalid. Drop it, or remove the duplicates and run REINDEX.")
-            : result.Outcome != WriteOutcome.MustWait;
+        all.Settle();
+        return result;
     }
 }

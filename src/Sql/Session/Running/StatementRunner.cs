@@ -244,8 +244,8 @@ internal sealed class StatementRunner(
 
     public Resumed<ExecutionContext> BeginBatchAsync(CachedPlan plan) => new(OpenBatchAsync(plan), threads);
 
-    public Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode) =>
-        new(OpenOnTableAsync(find, mode), threads);
+    public Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode, bool reads) =>
+        new(OpenOnTableAsync(find, mode, reads), threads);
 
     /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
     /// <param name="bucket">That of all these rows of a spread table, if it is known and the caller holds the table's Write lock.</param>
@@ -510,7 +510,7 @@ internal sealed class StatementRunner(
         return context;
     }
 
-    private async ValueTask<ExecutionContext> OpenOnTableAsync(Func<TableDef> find, TableLockMode mode)
+    private async ValueTask<ExecutionContext> OpenOnTableAsync(Func<TableDef> find, TableLockMode mode, bool reads)
     {
         while (true)
         {
@@ -519,15 +519,21 @@ internal sealed class StatementRunner(
             await spread.FixMomentAsync().ConfigureAwait(false);
             TableDef table = find();
             ExecutionContext context = SideContext(current);
-            Task? wait = current.LockTable(table.SpaceId, mode).Wait
-                ?? (ReferenceEquals(find().Space, table.Space) ? null : Task.CompletedTask);
+            TableDef root = transaction.Catalog.Catalog.PartitionOf(table)?.Root.Table ?? table;
+            Task? wait = current.LockTable(root.SpaceId, mode).Wait ?? current.LockTable(table.SpaceId, mode).Wait;
+            if (wait is null && current is { HasView: true, KeepsView: false })
+            {
+                current.RenewView();
+            }
+
+            wait ??= ReferenceEquals(find().Space, table.Space) ? null : Task.CompletedTask;
             if (wait is not null)
             {
                 transaction.RollbackStatement();
             }
             else if (spread.IsSpread(table))
             {
-                wait = await spread.BeginSpreadAsync(context, [table], needsView: mode != TableLockMode.Write).ConfigureAwait(false);
+                wait = await spread.BeginSpreadAsync(context, [table], needsView: reads).ConfigureAwait(false);
             }
 
             if (wait is null)

@@ -171,15 +171,29 @@ public sealed class ConcurrentIndexTests
         Assert.Equal(8, RowsByIndex(replica).Count);
     }
 
+    public static TheoryData<string, string, Layout> Builds { get; } = new(
+        from build in new[]
+        {
+            (Index: "index concurrently tv on t (v)", Condition: "v >= 0"),
+            (Index: "index concurrently tv on t ((v + 1))", Condition: "v + 1 > 0"),
+            (Index: "unique index concurrently tv on t (k, (v % 7)) where v % 2 = 0", Condition: "k > -9000000 and v % 2 = 0"),
+        }
+        from layout in Enum.GetValues<Layout>()
+        select (build.Index, build.Condition, layout));
+
+    public enum Layout { Whole, Spread, Partition }
+
     [Theory]
-    [InlineData("index concurrently tv on t (v)", "v >= 0")]
-    [InlineData("index concurrently tv on t ((v + 1))", "v + 1 > 0")]
-    [InlineData("unique index concurrently tv on t (k, (v % 7)) where v % 2 = 0", "k > -9000000 and v % 2 = 0")]
-    public async Task The_index_has_all_that_writers_did_during_its_build(string index, string condition)
+    [MemberData(nameof(Builds))]
+    public async Task The_index_has_all_that_writers_did_during_its_build(string index, string condition, Layout layout)
     {
-        await using SqlBench bench = await SqlBench.OpenAsync(clock: TimeProvider.System);
-        await using SqlClient builder = new(bench.Session()), writer = new(bench.Session());
-        await writer.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 12000) i");
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(layout == Layout.Spread ? 3 : 1, clock: TimeProvider.System);
+        await using SqlClient builder = new(places.Bench.Session()), writer = new(places.Bench.Session());
+        await writer.RunAsync(layout == Layout.Partition
+            ? "create table p (k int primary key, v int) partition by range (k); create table t partition of p default"
+            : "create table t (k int primary key, v int)");
+        await writer.RunAsync("insert into t select i, i from generate_series(1, 12000) i");
+        await (layout == Layout.Spread ? places.SpreadAsync() : Task.CompletedTask);
         var random = new Random(7);
         Task<string> build = Task.Run(() => builder.RunAsync("create " + index));
         for (int i = 0; i < 50 || !build.IsCompleted; i++)
@@ -193,8 +207,80 @@ public sealed class ConcurrentIndexTests
         await build;
         string query = $"select count(*), sum(k), sum(v) from t indexed by @ where {condition}";
         Assert.Empty(builder.Notices);
-        Assert.Contains("tv", await writer.LinesAsync("explain (costs off) " + query.Replace("@", "tv")));
+        Assert.Equal(layout == Layout.Spread, places.RowsElsewhere > 0);
+        Assert.Equal("(t)", await writer.RunAsync("select indisvalid from pg_index where indexrelid = 'tv'::regclass"));
+        if (layout != Layout.Spread)
+        {
+            Assert.Contains("tv", await writer.LinesAsync("explain (costs off) " + query.Replace("@", "tv")));
+        }
+
         Assert.Equal(await writer.RunAsync(query.Replace("@", "t_pkey")), await writer.RunAsync(query.Replace("@", "tv")));
+    }
+
+    [Fact]
+    public async Task Writers_of_a_spread_table_pass_while_the_keys_wait_for_a_locked_row()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3, clock: TimeProvider.System);
+        await using SqlClient builder = new(places.Bench.Session()), holder = new(places.Bench.Session());
+        await using var writer = new SqlClient(places.Bench.Session());
+        await writer.RunAsync("create table t (k int primary key, v int); insert into t select i, i from generate_series(1, 500) i");
+        await writer.RunAsync(
+            """
+            create function paused(v int) returns int immutable language plpgsql as $$
+            begin if v = 1 then perform pg_advisory_xact_lock(1); end if; return v; end $$
+            """);
+        await places.SpreadAsync();
+        await writer.RunAsync("select pg_advisory_lock(1)");
+        Task<string> build = Task.Run(() => builder.RunAsync("create index concurrently tv on t (paused(v))"));
+        await Poll.UntilAsync(async () => await writer.RunAsync("select count(*) from pg_locks where not granted") == "(1)", pauseMs: 1);
+
+        await holder.RunAsync("begin; select from t where k = 300 for update");
+        await writer.RunAsync("select pg_advisory_unlock(1); set lock_timeout = '10s'");
+        await writer.RunAsync("update t set v = -v where k in (2, 299, 301); insert into t values (501, 501)");
+        Assert.False(build.IsCompleted);
+        await holder.RunAsync("commit");
+        await build;
+
+        Assert.Empty(builder.Notices);
+        Assert.NotEqual(0, places.RowsElsewhere);
+        Assert.Equal("(498)", await writer.RunAsync("select count(*) from t indexed by tv where paused(v) > 0"));
+    }
+
+    [Fact]
+    public async Task A_duplicate_expression_at_another_replicaset_leaves_the_index_invalid()
+    {
+        await using Sessions s = await Sessions.OpenAsync(2);
+        await s.A.RunAsync("create table p (k int, n int, primary key (k, n)) distributed by (k); insert into p values (5, 1), (5, 3)");
+        await s.Places.SpreadAsync();
+        int bucket = int.Parse(await s.A.LinesAsync("select min(bucket_id) from p"));
+        await s.Places.Coordinator.MoveAsync(s.Places.Bench.Engine.SpreadTables.Last(), [bucket], "owner1", CancellationToken.None);
+
+        await Sessions.FailsAsync(s.A, "create unique index concurrently pn on p (k, (n % 2))", SqlStates.UniqueViolation);
+        Assert.Equal("(f)", await s.A.RunAsync("select indisvalid from pg_index where indexrelid = 'pn'::regclass"));
+    }
+
+    [Fact]
+    public async Task A_search_index_on_a_partition_waits_for_nobody()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("create table p (k int, tags int[]) partition by list (k); create table p1 partition of p for values in (1)");
+        await s.A.RunAsync("insert into p values (1, '{1}')");
+        await s.A.RunAsync("begin; insert into p values (1, '{1,2}')");
+        await s.B.RunAsync("create index concurrently on p1 using gin (tags)");
+        await s.A.RunAsync("commit");
+
+        Assert.Empty(s.B.Notices);
+        Assert.Equal("(2)", await s.C.RunAsync("select count(*) from p where tags @> '{1}'"));
+    }
+
+    [Fact]
+    public async Task An_invalid_index_of_a_partition_does_not_stand_for_one_of_its_parent()
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync("create table p (k int, w int) partition by list (k); create table p1 partition of p for values in (1)");
+        await s.A.RunAsync("insert into p values (1, 1), (1, 3)");
+        await Sessions.FailsAsync(s.A, "create unique index concurrently on p1 (k, (w % 2))", SqlStates.UniqueViolation);
+        await Sessions.FailsAsync(s.A, "create unique index on p (k, (w % 2))", SqlStates.UniqueViolation);
     }
 
     [Fact]
