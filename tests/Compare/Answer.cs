@@ -23,8 +23,9 @@ internal sealed record Answer(string Head, List<string> Rows, string? SqlState =
             }
 
             IReadOnlyList<PgResult> results = await server.QueryAsync(statement.Sql, cancel);
+            Dictionary<uint, string> types = await TypeNamesAsync(server, results, cancel);
             return new Answer(
-                string.Join("; ", results.Select(HeadOf)),
+                string.Join("; ", results.Select(result => HeadOf(result, types))),
                 [.. results.SelectMany(result => result.Rows).Select(row => string.Join('|', row.Select(value => value ?? "∅")))]);
         }
         catch (PgServerException error)
@@ -57,9 +58,24 @@ internal sealed record Answer(string Head, List<string> Rows, string? SqlState =
         return text.Length > CharactersShown ? text[..CharactersShown] + " ..." : text;
     }
 
-    private static string HeadOf(PgResult result) => result.Columns is null
+    private static string HeadOf(PgResult result, Dictionary<uint, string> types) => result.Columns is null
         ? result.Tag
-        : $"{result.Tag} ({string.Join(", ", result.Columns.Select(column => $"{column.Name} {SqlType.ByOid(column.TypeOid)?.Name ?? column.TypeOid.ToString()}"))})";
+        : $"{result.Tag} ({string.Join(", ", result.Columns.Select(column => $"{column.Name} {types[column.TypeOid]}"))})";
+
+    /// <summary>Types of users and extensions have other oids in each server, so the server is asked for their names.</summary>
+    private static async Task<Dictionary<uint, string>> TypeNamesAsync(
+        PgClient server, IEnumerable<PgResult> results, CancellationToken cancel)
+    {
+        var names = new Dictionary<uint, string>();
+        foreach (uint oid in results.SelectMany(result => result.Columns ?? []).Select(column => column.TypeOid).Distinct())
+        {
+            names[oid] = SqlType.ByOid(oid)?.Name
+                ?? (await server.QueryAsync($"select max(typname::text) from pg_type where oid = {oid}", cancel))[0].Rows[0][0]
+                ?? "unknown";
+        }
+
+        return names;
+    }
 
     private static async Task<Answer> CopyAsync(PgClient server, Statement statement, CancellationToken cancel)
     {

@@ -106,6 +106,7 @@ public static class SqlStates
 
     public const string InsufficientPrivilege = "42501";
     public const string SyntaxError = "42601";
+    public const string ExternalRoutineInvocation = "39000";
     public const string InvalidName = "42602";
     public const string InvalidColumnDefinition = "42611";
     public const string NameTooLong = "42622";

@@ -48,7 +48,13 @@ public sealed partial class SqlType
     public bool IsObjectReference => Definition is null && Name.StartsWith("reg", StringComparison.Ordinal);
 
     /// <summary>text, varchar, bpchar, name: values are strings and compare as strings.</summary>
-    public bool IsString => Category == 'S';
+    public bool IsString => Category == 'S' && Kind == DatumKind.Text;
+
+    /// <summary>PostgreSQL has this type, or its elements' type, in an extension. A user's type of the same name comes first.</summary>
+    public bool IsOfExtension => (Element ?? this).Extension is not null;
+
+    /// <summary>The name of that extension; null for other types and for arrays.</summary>
+    public string? Extension { get; private init; }
 
     /// <summary>The type's name as PostgreSQL prints it in messages and format_type: <c>bigint</c>, <c>timestamp without time zone</c>, <c>text[]</c>.</summary>
     public string DisplayName => IsArray && Name[0] == '_' ? Element!.DisplayName + "[]" : Definition?.DisplayName ?? Name switch
@@ -139,6 +145,13 @@ public sealed partial class SqlType
     public static readonly SqlType PgNodeTree = new(194, "pg_node_tree", -1, DatumKind.Text, 'Z', 0);
     public static readonly SqlType AnyArray = new(2277, "anyarray", -1, DatumKind.Array, 'P', 0);
 
+    // PostgreSQL has no fixed oids for these. Drivers look a type up by its name only if its oid is above 9999.
+    public static readonly SqlType Citext = new(10901, "citext", -1, DatumKind.Custom, 'S', 10902) { Extension = "citext" };
+    public static readonly SqlType Hstore = new(10903, "hstore", -1, DatumKind.Custom, 'U', 10904) { Extension = "hstore" };
+    public static readonly SqlType Ltree = new(10905, "ltree", -1, DatumKind.Custom, 'U', 10906) { Extension = "ltree" };
+    public static readonly SqlType Lquery = new(10907, "lquery", -1, DatumKind.Custom, 'U', 10908) { Extension = "ltree" };
+    public static readonly SqlType Ltxtquery = new(10909, "ltxtquery", -1, DatumKind.Custom, 'U', 10910) { Extension = "ltree" };
+
     /// <summary>Pseudo-types of polymorphic signatures; an expression never has one of them.</summary>
     public static readonly SqlType AnyElement = new(2283, "anyelement", 4, DatumKind.Null, 'P', 0);
     public static readonly SqlType Any = new(2276, "any", 4, DatumKind.Null, 'P', 0);
@@ -157,6 +170,7 @@ public sealed partial class SqlType
         JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,
         Int4Multirange, Int8Multirange, NumMultirange, DateMultirange, TsMultirange, TsTzMultirange,
         AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray, Trigger, RefCursor,
+        Citext, Hstore, Ltree, Lquery, Ltxtquery,
     ];
 
     private static readonly Dictionary<uint, SqlType> ByOidTable = BuildTable();

@@ -31,6 +31,9 @@ internal sealed class BindingContext(StatementBinding statement, CatalogSnapshot
     /// <summary>The view owner with whose rights the text reads, or null for the rights of the user who runs the statement.</summary>
     public uint? ViewOwner => Views is [.., { Options.IsInvoker: false } view] ? view.Owner : null;
 
+    /// <summary>True under PostgreSQL's rules. They never apply to a table's stored expressions, whose values may be in the rows.</summary>
+    public bool HasPostgresRules => Evaluation.Types.Rules.ArePostgres && !Options.IsFragment && (IsInView || !Catalog.Path.IsOfTexts);
+
     public FunctionTable Functions => Statement.Functions;
 
     public EvaluationContext Evaluation => Statement.Evaluation;

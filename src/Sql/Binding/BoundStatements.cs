@@ -28,6 +28,9 @@ public sealed class BoundRange(string alias, IReadOnlyList<RangeColumn> columns)
     /// <summary>It stands on a side of an outer join that may find no partner: its columns are NULL then, and so is its whole row.</summary>
     public bool CanBeMissing { get; internal set; }
 
+    /// <summary>It is the target of ON CONFLICT DO UPDATE.</summary>
+    internal bool IsUpserted { get; set; }
+
     /// <summary>
     /// A column that is true in each of its rows, and so NULL just where an outer join found none. It has a range of its own.
     /// Null unless an expression needs it; tables have their key for that.

@@ -34,7 +34,7 @@ internal static class Conditions
                 Split(twice.Operand, terms);
                 return;
             case BoundComparison comparison when RowAddress.OnKey(comparison) is { } onKey:
-                terms.Add(onKey);
+                Split(onKey, terms);
                 return;
             case BoundOr alternatives when AsInList(alternatives) is BoundInList list:
                 terms.Add(list);

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
@@ -13,8 +14,11 @@ internal sealed record IndexExpressions(IReadOnlyList<BoundExpression> Keys, Bou
         BoundRange range = Binder.TableSource(table).Range;
         catalog = catalog.Along(SearchPath.Plain(catalog.Namespaces, (catalog.FindSchema(table.SchemaOid) ?? SchemaDef.Public).Database, isOfTexts: true));
         return new IndexExpressions(
-            [.. definition.Keys.Select(key => key.Text is null ? range.ValueOf(key.Ordinal) : Bind(catalog, range, key.Text, isPredicate: false))],
+            [.. definition.Keys.Select(key => key.IsImaged ? KeyImages.Of(ValueOf(key)) : ValueOf(key))],
             definition.Predicate is null ? null : Bind(catalog, range, definition.Predicate, isPredicate: true));
+
+        BoundExpression ValueOf(IndexKey key) =>
+            key.Text is null ? range.ValueOf(key.Ordinal) : Bind(catalog, range, key.Text, isPredicate: false);
     }
 
     /// <summary>Binds a stored text, by no session's settings.</summary>
@@ -33,8 +37,12 @@ internal sealed record IndexExpressions(IReadOnlyList<BoundExpression> Keys, Bou
     public IEnumerable<(int Ordinal, BoundExpression Value)> Fields(TableDef table, IReadOnlyList<IndexPart> parts)
     {
         IEnumerable<BoundExpression> values = Predicate is null ? Keys : Keys.Prepend(BoundConstant.True);
-        foreach ((IndexPart part, BoundExpression value) in parts.Zip(values).Where(pair => table.Columns[pair.First.Ordinal].IsKeyField))
+        foreach ((IndexPart part, BoundExpression key) in parts.Zip(values).Where(pair => table.Columns[pair.First.Ordinal].IsKeyField))
         {
+            // In an index of release 0.2.0, citext was text.
+            BoundExpression value = key.Type == SqlType.Citext && table.Columns[part.Ordinal].Type == SqlType.Text
+                ? new BoundCast(key, SqlType.Text, CastTable.Get(key.Type, SqlType.Text, CastContext.Implicit))
+                : key;
             yield return (part.Ordinal, Predicate is null ? value : new BoundCase(null, null, [new BoundWhen(Predicate, value)], null, value.Type));
         }
     }

@@ -26,6 +26,7 @@ internal static class NormalForm
             BoundCall { Function: { Definition.Stored: { } stored, IsImmutable: true } } call =>
                 new BoundCall(AnyStored, [new BoundConstant(Datum.Text($"{stored.Function.Id} {stored.Variant}"), SqlType.Text), .. call.Arguments.Select(Of)], call.Type),
             BoundCall { Function.Cast: { } cast, Arguments: [var operand] } => Of(cast.Apply is null ? new BoundRelabel(operand, node.Type) : new BoundCast(operand, node.Type, cast)),
+            BoundCall { Operator: not ("<<" or ">>") } call when NarrowArithmetic.IsChecked(call) => Of(NarrowArithmetic.Unchecked(call)),
             BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
             BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),
             BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } or BoundQuantified { IsAll: true, Comparison: ComparisonOperator.NotEqual }

@@ -17,15 +17,17 @@ internal static class RowVersion
 
     private static readonly FunctionDef Definition = new() { Name = Column, Parameters = [SqlType.Any], Result = SqlType.Xid, IsStrict = false };
 
-    /// <summary>The system column of a table's range; null for any other range.</summary>
-    public static BoundCall? ColumnOf(BoundRange range)
+    /// <summary>The system column of the range of a table or of a catalog; null for any other range.</summary>
+    public static BoundCall? ColumnOf(BoundRange range, CatalogSnapshot catalog)
     {
-        if (range.Table is not { } table)
+        bool isCatalog = range.Columns is [var first, ..]
+            && catalog.FindRelation(first.TableOid) is VirtualTableDef { SchemaOid: CatalogOids.PgCatalog, IsShownAsView: false };
+        if (range.Table is null && !isCatalog)
         {
             return null;
         }
 
-        int[] ordinals = [.. Enumerable.Range(0, table.Columns.Count).Where(i => !table.Columns[i].IsHidden)];
+        int[] ordinals = [.. Enumerable.Range(0, range.Columns.Count).Where(i => !range.Columns[i].IsHidden)];
         BoundExpression[] values = [.. ordinals.Select(range.ValueOf)];
         TypeCodec[] codecs = [.. values.Select(value => TypeCodec.For(NarrowIntegers.Wide(value.Type)))];
         var function = new ResolvedFunction

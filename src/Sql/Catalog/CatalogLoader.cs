@@ -129,8 +129,8 @@ internal sealed class CatalogLoader
             Columns = columns,
             SpaceId = space.Id,
             Space = space,
-            Indexes = [.. space.Indexes.Select(index => Index(space, place, index, extra, columns.Count))],
-            UnbuiltIndexes = [.. Unbuilt(space, extra).Select(index => Index(space, place, index, extra, columns.Count))],
+            Indexes = [.. space.Indexes.Select(index => Index(space, place, index, extra, columns))],
+            UnbuiltIndexes = [.. Unbuilt(space, extra).Select(index => Index(space, place, index, extra, columns))],
             Checks = extra.Checks,
             ForeignKeys = [.. LiveKeys(extra)],
             ReferringKeys = [.. KeysByParent[space.Id]],
@@ -230,7 +230,7 @@ internal sealed class CatalogLoader
         return columns;
     }
 
-    private TableIndex Index(SpaceDef space, SchemaDef place, IndexDef index, TableExtras extra, int columns)
+    private TableIndex Index(SpaceDef space, SchemaDef place, IndexDef index, TableExtras extra, IReadOnlyList<ColumnDef> columns)
     {
         string name = indexNames.Add((place.Oid, index.Name)) ? index.Name : $"{space.Name}_{index.Name}";
         indexNames.Add((place.Oid, name));
@@ -245,7 +245,9 @@ internal sealed class CatalogLoader
             Options = extra.Indexes.GetValueOrDefault(index.Id, IndexOptions.None),
             Computed = extra.Indexes.GetValueOrDefault(index.Id)?.Definition is { IsComputed: true } definition ? new ComputedIndex(loaded, space.Id, definition) : null,
             IsConstraint = extra.UniqueConstraints.Contains(index.Id),
-            IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash && index.Parts.All(part => part.Path is null && part.Collation is 0 or 3 && part.Field < columns)
+            IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash
+                && index.Parts.All(part =>
+                    part.Path is null && part.Field < columns.Count && SpaceRows.HasOrderOf(part, columns[part.Field]))
                 && extra.Indexes.GetValueOrDefault(index.Id)?.IsInvalid != true,
         };
     }

@@ -35,6 +35,9 @@ public static class CatalogOids
 
     public static uint Database(uint databaseId) => FirstUser + (1u << 30) + (13u << 24) + databaseId;
 
+    /// <summary>The same in every database.</summary>
+    public static uint Extension(uint number) => FirstUser + (1u << 30) + (14u << 24) + number;
+
     /// <summary>The schema of a session's temporary objects.</summary>
     public static uint TemporarySchema(int processId) => FirstUser + (1u << 30) + (1u << 29) + ((uint)processId & 0xFFFFFFF);
 

@@ -31,7 +31,15 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>A type's name as SQL text, without a modifier: with its schema unless it is visible.</summary>
     internal string Written(SqlType type) =>
-        UserType.Of(type) is { } defined ? (IsVisible(defined) ? Identifiers.Quote(defined.Name) : defined.QualifiedName) + (type.IsArray ? "[]" : "") : type.DisplayName;
+        UserType.Of(type) is { } defined
+            ? (IsVisible(defined) ? Identifiers.Quote(defined.Name) : defined.QualifiedName) + (type.IsArray ? "[]" : "")
+        : SchemaOfExtension((type.Element ?? type).Extension) is { } schema && !IsVisible(schema.Oid, _ => false)
+            ? $"{Identifiers.Quote(schema.Name)}.{type.DisplayName}"
+        : type.DisplayName;
+
+    /// <summary>The schema in which this database has created an extension; null when it has not.</summary>
+    internal SchemaDef? SchemaOfExtension(string? name) =>
+        name is null ? null : Schemas.FirstOrDefault(schema => schema.Extensions.Any(extension => extension.Name == name));
 
     private SqlType? FindRowType(uint oid)
     {

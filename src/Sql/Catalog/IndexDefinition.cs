@@ -19,13 +19,19 @@ public sealed record IndexKey(int Ordinal, string? Text, bool Descending)
     /// <summary>The operator of an element of an exclusion constraint; null in other indexes.</summary>
     public string? Operator { get; init; }
 
-    internal bool IsPlain => Text is null && NullsFirst == Descending && Collation is null && OperatorClass is null && Operator is null;
+    /// <summary>The tree holds an image of the value, which serves only to find duplicates.</summary>
+    public bool IsImaged { get; init; }
+
+    /// <summary>The tree reads it from a hidden field.</summary>
+    internal bool HasField => Text is not null || IsImaged;
+
+    internal bool IsPlain => !HasField && NullsFirst == Descending && Collation is null && OperatorClass is null && Operator is null;
 }
 
 /// <summary>
 /// What CREATE INDEX said beyond a list of columns. Kept in <see cref="IndexOptions"/> as
 /// [method, predicate, name, [[ordinal, text, descending, nulls first, collation, operator class]]].
-/// A key of an exclusion constraint has its operator as a seventh element.
+/// A key of an exclusion constraint has its operator as a seventh element. An imaged key has nil there, and true as an eighth.
 /// </summary>
 /// <param name="Predicate">WHERE as SQL; null for an index of all rows.</param>
 public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys, string? Predicate)
@@ -35,8 +41,8 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
     /// <summary>The name of an index that has no tree, and so no row of <c>_index</c>. Null for the others.</summary>
     public string? UnbuiltName { get; init; }
 
-    /// <summary>It has an expression, a predicate, or a range of an exclusion constraint.</summary>
-    public bool IsComputed => Predicate is not null || Keys.Any(key => key.Text is not null || ExclusionOperators.IsOfRanges(key.Operator));
+    /// <summary>It has an expression, an image, a predicate, or a range of an exclusion constraint.</summary>
+    public bool IsComputed => Predicate is not null || Keys.Any(key => key.HasField || ExclusionOperators.IsOfRanges(key.Operator));
 
     public bool IsExclusion => Keys is [{ Operator: not null }, ..];
 
@@ -65,7 +71,7 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
         row.WriteArrayHead(Keys.Count);
         foreach (IndexKey key in Keys)
         {
-            row.WriteArrayHead(key.Operator is null ? 6 : 7);
+            row.WriteArrayHead(key.IsImaged ? 8 : key.Operator is null ? 6 : 7);
             row.WriteInt64(key.Ordinal);
             TableExtras.WriteNullable(row, key.Text);
             row.WriteBoolean(key.Descending);
@@ -75,6 +81,11 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
             if (key.Operator is not null)
             {
                 row.WriteString(key.Operator);
+            }
+            else if (key.IsImaged)
+            {
+                row.WriteNil();
+                row.WriteBoolean(true);
             }
         }
     }
@@ -93,7 +104,8 @@ public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys
                 NullsFirst = row.ReadBoolean(),
                 Collation = TableExtras.ReadNullable(ref row),
                 OperatorClass = TableExtras.ReadNullable(ref row),
-                Operator = count > 6 ? row.ReadString() : null,
+                Operator = count > 6 ? TableExtras.ReadNullable(ref row) : null,
+                IsImaged = count > 7 && row.ReadBoolean(),
             };
         }
 

@@ -3,7 +3,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// A schema: <c>["sql:schema:&lt;oid&gt;", {name, owner, database, comment, open, replicaset}]</c> in <c>_schema</c>.
+/// A schema: <c>["sql:schema:&lt;oid&gt;", {name, owner, database, comment, open, replicaset, extensions}]</c> in <c>_schema</c>.
 /// The <c>public</c> that a cluster begins with has a row only when it was changed; one without a name says that it was dropped.
 /// </summary>
 /// <param name="Oid">pg_namespace.oid. Objects keep it, so it outlasts a new name.</param>
@@ -25,6 +25,8 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
     /// <summary>Where its sharded tables are placed. Null leaves that to its database.</summary>
     public string? Replicaset { get; init; }
 
+    public IReadOnlyList<CreatedExtension> Extensions { get; init; } = [];
+
     public bool IsSystem => Database == 0;
 
     /// <summary>It is one session's, and ends with it.</summary>
@@ -34,8 +36,15 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
 
     internal ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(Replicaset is null ? 5 : 6).Text("name").Text(Name)
+        int keys = 5 + (Replicaset is null ? 0 : 1) + (Extensions.Count == 0 ? 0 : 1);
+        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(keys).Text("name").Text(Name)
             .Text("owner").Number(Owner).Text("database").Number(Database).Text("comment").TextOrNil(Comment).Text("open").Bool(IsOpen);
+        if (Extensions.Count > 0)
+        {
+            row.Text("extensions").Array(Extensions.Count);
+            Extensions.ToList().ForEach(extension => extension.Write(row));
+        }
+
         return (Replicaset is null ? row : row.Text("replicaset").Text(Replicaset)).Row();
     }
 
@@ -63,6 +72,9 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
                     break;
                 case "replicaset":
                     schema = schema with { Replicaset = row.ReadString() };
+                    break;
+                case "extensions":
+                    schema = schema with { Extensions = CreatedExtension.ReadAll(ref row) };
                     break;
                 default:
                     row.Skip();

@@ -46,7 +46,7 @@ internal static class SpaceRows
         }
 
         // Tarantool reads all parts in the form of the first one
-        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullableInFiles);
+        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullableInFiles || IgnoresCase(columns[part.Ordinal]));
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
@@ -63,6 +63,12 @@ internal static class SpaceRows
             ? column.FieldType == FieldType.Unsigned ? FieldType.Unsigned : type
             : throw new DbException(SqlStates.FeatureNotSupported, $"column \"{column.Name}\" of type {Sql.TypeNames.Display(column.Type)} cannot be part of an index");
 
+    /// <summary>True when a part of a tree has the order of its column's values.</summary>
+    public static bool HasOrderOf(KeyPart part, ColumnDef column) =>
+        IgnoresCase(column) ? part.Collation == CitextColumn.Collation : part.Collation is 0 or 3;
+
+    private static bool IgnoresCase(ColumnDef column) => column.Type == SqlType.Citext;
+
     private static void Part(RowBuilder row, IndexPart part, ColumnDef column, bool asMap)
     {
         string type = ColumnFormat.Name(PartType(column));
@@ -72,8 +78,13 @@ internal static class SpaceRows
             return;
         }
 
-        row.Map(2 + (column.IsNullableInFiles ? 1 : 0) + (part.Descending ? 1 : 0));
+        row.Map(2 + (column.IsNullableInFiles ? 1 : 0) + (part.Descending ? 1 : 0) + (IgnoresCase(column) ? 1 : 0));
         row.Text("field").Number(part.Ordinal).Text("type").Text(type);
+        if (IgnoresCase(column))
+        {
+            row.Text("collation").Number(CitextColumn.Collation);
+        }
+
         if (column.IsNullableInFiles)
         {
             row.Text("is_nullable").Bool(true);

@@ -50,6 +50,7 @@ internal sealed class SystemCommands(
         if (value is { } given)
         {
             instance.CheckParameter(alter.Name.ToLowerInvariant(), given);
+            SystemParameter.RequireKnown(context.Transaction, alter.Name);
         }
 
         SystemConfiguration.Execute(context.Transaction, alter, value, context.Tiers);

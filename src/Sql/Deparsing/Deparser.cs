@@ -13,7 +13,7 @@ internal static class Deparser
 
     /// <summary>PRIMARY KEY (a, b) or UNIQUE (a).</summary>
     public static string Constraint(TableDef table, TableIndex index) =>
-        Constraint(table, index, string.Join(", ", index.Parts.Select(part => Identifiers.Quote(table.Columns[part.Ordinal].Name))));
+        Constraint(table, index, string.Join(", ", index.Keys.Select(key => Identifiers.Quote(table.Columns[key.Ordinal].Name))));
 
     /// <summary>The same with its parts as given.</summary>
     public static string Constraint(TableDef table, TableIndex index, string parts) =>

@@ -18,7 +18,7 @@ internal sealed partial class ExpressionText
         (ColumnExpr name, BoundRow { Names: not null } row) => new Part(queries.WholeRow(name.Parts[^1], row).Text),
         (StarExpr star, BoundRow { Names: not null } row) => new Part(queries.WholeRow(star.Qualifier[^1], row).Text),
         (_, BoundColumn { Range.Alias: "" }) when queries.IsInTable => new Part("VALUE"),
-        (ColumnExpr { Parts: [.., "tableoid" or "ctid" or "xmin"] } name, not BoundColumn) => queries.SystemColumn(name),
+        (ColumnExpr { Parts: [.., "tableoid" or "ctid" or "xmin" or "xmax"] } name, not BoundColumn) => queries.SystemColumn(name),
         (_, var value) => queries.Column(value),
     };
 

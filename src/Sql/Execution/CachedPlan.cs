@@ -23,6 +23,9 @@ internal sealed class CachedPlan
     /// <summary>What its literals were read with.</summary>
     public required LiteralSettings Literals { get; init; }
 
+    /// <summary>What it was bound by.</summary>
+    public SqlRules Rules { get; init; }
+
     public required IReadOnlyList<ResultColumn>? Columns { get; init; }
 
     /// <summary>Rows of the tables when it was planned.</summary>

@@ -104,7 +104,7 @@ internal sealed partial class PlanCompiler
         {
             IndexPart part = index.Parts[range.Equal.Count];
             ColumnDef column = table.Columns[part.Ordinal];
-            next = new RangeShape.Next(TableCodecs.Of(column), part.Descending, column.IsNullable);
+            next = new RangeShape.Next(TableCodecs.Of(column), part.Descending, column.IsNullable, range.MovesNulls);
         }
 
         BoundShape? Bound(ScanBound? bound) => bound is null ? null : new BoundShape(

@@ -17,7 +17,7 @@ internal sealed record BoundShape(Evaluator Value, bool Inclusive, (Evaluator Va
 internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? array, BoundShape? lower, BoundShape? upper, RangeShape.Next? next)
 {
     /// <summary>The part behind the equal ones.</summary>
-    internal sealed record Next(ColumnCodec Codec, bool Descending, bool IsNullable);
+    internal sealed record Next(ColumnCodec Codec, bool Descending, bool IsNullable, bool MovesNulls);
 
     /// <summary>Key ranges in the order in which a scan must read them; none when a value is NULL.</summary>
     public IEnumerator<KeyRange> Ranges(bool descending, ExecutionContext context)
@@ -28,7 +28,19 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             return NoRanges();
         }
 
-        return items is not null || array is not null ? Points(prefix, descending, context) : One(prefix, context);
+        return items is not null || array is not null ? Points(prefix, descending, context)
+            : next is { MovesNulls: true } ? NullsMoved(prefix, descending, context)
+            : One(prefix, context);
+    }
+
+    private IEnumerator<KeyRange> NullsMoved(Datum[] prefix, bool descending, ExecutionContext context)
+    {
+        ReadOnlyMemory<byte> whole = prefix.Length == 0 ? default : Key(context.RangeWriter, prefix, null);
+        ReadOnlyMemory<byte> nulls = Key(context.RangeWriter, prefix, Datum.Null);
+        KeyRange values = next!.Descending ? new KeyRange(whole, true, nulls, false) : new KeyRange(nulls, false, whole, true);
+        bool ascends = next.Descending == descending;
+        yield return ascends ? values : KeyRange.Prefix(nulls);
+        yield return ascends ? KeyRange.Prefix(nulls) : values;
     }
 
     private static IEnumerator<KeyRange> NoRanges()

@@ -12,7 +12,6 @@ internal static class BuiltInFunctions
         BinaryFunctions.Add(builder);
         UnicodeForms.Add(builder);
         ByteFunctions.Add(builder);
-        ExtensionFunctions.Add(builder);
         HashFunctions.Add(builder);
         BitFunctions.Add(builder);
         InetFunctions.Add(builder);
@@ -41,7 +40,7 @@ internal static class BuiltInFunctions
         StatisticAggregates.Add(builder);
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
-        TrigramFunctions.Add(builder);
+        ExtensionFunctions.Add(builder);
         return builder.Functions;
     }
 }

@@ -17,7 +17,8 @@ internal static class CastList
         AddOids(casts);
         AddDates(casts);
         AddOthers(casts);
-        foreach (Cast cast in TimeTzFunctions.Casts().Concat(BitFunctions.Casts()).Concat(InetFunctions.Casts()))
+        foreach (Cast cast in TimeTzFunctions.Casts().Concat(BitFunctions.Casts()).Concat(InetFunctions.Casts())
+            .Concat(ExtensionFunctions.Casts()))
         {
             casts.Add((cast.Source.Oid, cast.Target.Oid), cast);
         }

@@ -81,6 +81,11 @@ public static class CastTable
             return null;
         }
 
+        if ((source == SqlType.Citext || target == SqlType.Citext) && source != SqlType.Unknown)
+        {
+            return ThroughText(source, target);
+        }
+
         if (source == SqlType.Unknown || (source.IsString && !target.IsString))
         {
             return source == SqlType.Unknown && target.IsString
@@ -101,6 +106,17 @@ public static class CastTable
         source.Definition is ICompositeType && target == SqlType.Record ? new Cast(source, target, CastContext.Implicit, null)
         : source == SqlType.Record && target.Definition is ICompositeType composite
             ? new Cast(source, target, CastContext.Implicit, (value, evaluation) => composite.Convert(value, evaluation)) { Volatility = Volatility.Stable }
+            : null;
+
+    /// <summary>As for other string types: to citext by assignment, and from it explicitly.</summary>
+    private static Cast? ThroughText(SqlType source, SqlType target) =>
+        Find(source, SqlType.Text, CastContext.Explicit) is { } first && Find(SqlType.Text, target, CastContext.Explicit) is { } second
+            ? new Cast(
+                source, target, target.Category == 'S' ? CastContext.Assignment : CastContext.Explicit,
+                (value, evaluation) => second.Convert(first.Convert(value, evaluation), evaluation))
+            {
+                Volatility = first.Volatility > second.Volatility ? first.Volatility : second.Volatility,
+            }
             : null;
 
     private static bool IsPseudo(SqlType type) => type.Category == 'P';

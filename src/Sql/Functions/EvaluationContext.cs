@@ -82,6 +82,9 @@ public sealed class EvaluationContext
     /// <summary>Source for uuids, which no seed makes repeat.</summary>
     public Random Chance { get; init; } = new();
 
+    /// <summary>True while RETURNING is computed for a row that ON CONFLICT has updated.</summary>
+    internal bool IsReturningConflict { get; set; }
+
     public ISequenceAccess? Sequences { get; set; }
 
     public ISettingsAccess? Settings { get; set; }

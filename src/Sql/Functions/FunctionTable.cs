@@ -76,7 +76,8 @@ public sealed class FunctionTable
             SqlStates.AmbiguousFunction,
             $"function {Signature(name, argumentTypes)} is not unique",
             hint: "Could not choose a best candidate function. You might need to add explicit type casts."),
-        _ when !Exists(name) && PostgresNames.HasFunction(name) => throw new DbException(SqlStates.FeatureNotSupported, $"function {name} is not supported"),
+        _ when !Exists(name) && (PostgresNames.HasFunction(name) || ExtensionFunctions.Lacks(name)) =>
+            throw new DbException(SqlStates.FeatureNotSupported, $"function {name} is not supported"),
         _ => throw new DbException(
             SqlStates.UndefinedFunction,
             $"function {Signature(name, argumentTypes)} does not exist",

@@ -3,17 +3,19 @@ using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Functions;
 
-/// <summary><c>hashtext</c> and its relatives, with PostgreSQL's values. Applications use them as keys of advisory locks.</summary>
+/// <summary><c>hashtext</c>, its relatives and <c>sha224</c>. Applications use them for the keys of advisory locks.</summary>
 internal static class HashFunctions
 {
     private static readonly (string Name, SqlType Type)[] Hashed =
         [("hashtext", SqlType.Text), ("hashint4", SqlType.Int4), ("hashint8", SqlType.Int8)];
 
     /// <summary>A user's function with such a name comes first, as it did before these existed.</summary>
-    public static bool HasName(string name) => Array.Exists(Hashed, one => name == one.Name || name == one.Name + "extended");
+    public static bool HasName(string name) =>
+        name == "sha224" || Array.Exists(Hashed, one => name == one.Name || name == one.Name + "extended");
 
     public static void Add(FunctionBuilder builder)
     {
+        builder.Unary("sha224", SqlType.Bytea, SqlType.Bytea, data => Datum.Bytes(CryptoFunctions.Sha224(data.AsBytes)));
         foreach ((string name, SqlType type) in Hashed)
         {
             builder.Unary(name, type, SqlType.Int4, value => Datum.Int(unchecked((int)PostgresHash.Of(value, seed: 0))));

@@ -177,6 +177,8 @@ internal static class JsonFunctions
                 return WriteRecord(value, context, comma);
             case DatumKind.Custom when type == SqlType.Jsonb:
                 return value.As<JsonbValue>().Text;
+            case DatumKind.Custom when type == SqlType.Hstore:
+                return HstoreFunctions.Json(value);
             case DatumKind.Text when type == SqlType.Json:
                 return value.AsText;
             case DatumKind.Date or DatumKind.Timestamp:

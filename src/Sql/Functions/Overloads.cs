@@ -51,6 +51,12 @@ internal static class Overloads
             candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.Category == 'R') ? 0 : 1);
         }
 
+        // the same holds for the types of extensions
+        if (!arguments.Any(type => type.IsOfExtension))
+        {
+            candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.IsOfExtension) ? 0 : 1);
+        }
+
         // and it is a text rather than an array, where a function takes either
         if (arguments is [var only] && only == SqlType.Unknown)
         {

@@ -51,7 +51,7 @@ internal static class PostgresNames
         pg_visible_in_snapshot pg_wal_lsn_diff pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset
         pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_xact_status phraseto_tsquery plainto_tsquery plpgsql_validator point popen
         query_to_xml query_to_xml_and_xmlschema query_to_xmlschema querytree radius range_intersect_agg_transfn
-        schema_to_xml schema_to_xml_and_xmlschema schema_to_xmlschema set_bit set_byte set_masklen setweight sha224 slope
+        schema_to_xml schema_to_xml_and_xmlschema schema_to_xmlschema set_bit set_byte set_masklen setweight slope
         spg_poly_quad_compress strip table_to_xml table_to_xml_and_xmlschema table_to_xmlschema textlen to_ascii to_regcollation to_regoper
         to_regoperator to_regprocedure to_regrole to_tsquery to_tsvector ts_debug ts_delete ts_filter ts_headline ts_lexize ts_parse ts_rank
         ts_rank_cd ts_rewrite ts_stat ts_token_type tsquery_phrase tsrange_subdiff tstzrange_subdiff

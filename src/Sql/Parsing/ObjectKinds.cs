@@ -28,7 +28,7 @@ internal static class ObjectKinds
     /// <summary>No such object can exist, so DROP IF EXISTS succeeds.</summary>
     public static IReadOnlyList<string> Absent { get; } =
     [
-        "access method", "cast", "collation", "conversion", "event trigger", "extension", "foreign data wrapper",
+        "access method", "cast", "collation", "conversion", "event trigger", "foreign data wrapper",
         "foreign table", "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule",
         "server", "statistics", "subscription", "tablespace", "text search configuration", "text search dictionary",
         "text search parser", "text search template",

@@ -90,7 +90,7 @@ public sealed partial class SqlParser
 
         if (IsWord("extension"))
         {
-            return ParseCreateExtension();
+            return new ExtensionParser(this).ParseCreate(position);
         }
 
         foreach (string kind in ObjectKinds.NotCreated)

@@ -174,13 +174,18 @@ public sealed partial class SqlParser
         return symbol;
     }
 
-    /// <summary><c>?</c>, or with the next token <c>?|</c> and <c>?&amp;</c>.</summary>
+    /// <summary><c>?</c>, or with the next token an operator such as <c>?|</c> or <c>?&lt;@</c>.</summary>
     private string QuestionSymbol()
     {
         Token next = Peek(1);
-        bool isTwo = next.Kind == TokenKind.Operator && next.Length == 1 && next.Start == _tokens[_at].Start + 1 && _sql[next.Start] is '|' or '&';
-        _at += isTwo ? 1 : 0;
-        return isTwo ? "?" + _sql[next.Start] : "?";
+        if (next.Kind != TokenKind.Operator || next.Start != _tokens[_at].Start + 1
+            || _sql.AsSpan(next.Start, next.Length) is not ("|" or "&" or "@>" or "<@" or "~" or "@"))
+        {
+            return "?";
+        }
+
+        _at++;
+        return "?" + _sql.Substring(next.Start, next.Length);
     }
 
     private bool IsQuantifier() => Word is Keyword.Any or Keyword.Some or Keyword.All && Peek(1).Kind == TokenKind.LeftParen;

@@ -41,34 +41,4 @@ public sealed partial class SqlParser
     private LiteralExpr? AcceptNormalForm() => IsWord("nfc") || IsWord("nfd") || IsWord("nfkc") || IsWord("nfkd")
         ? new LiteralExpr(Datum.Text(TakeWord()), SqlType.Unknown)
         : null;
-
-    private Statement ParseCreateExtension()
-    {
-        int position = Position;
-        ExpectWord("extension");
-        bool ifNotExists = AcceptIfNotExists();
-        string name = Label();
-        bool isInstalled = (ifNotExists && name == "plpgsql") || name is "btree_gist" or "pg_trgm" or "pg_stat_statements";
-        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto"))
-        {
-            return Unsupported($"CREATE EXTENSION {name}");
-        }
-
-        Accept(Keyword.With);
-        if (AcceptWord("schema"))
-        {
-            Label();
-        }
-
-        AcceptWord("cascade");
-        if (!isInstalled)
-        {
-            Unused(UnusedClause.Extension);
-        }
-
-        return new BuiltInExtensionStatement { Position = position };
-    }
 }
-
-/// <summary>CREATE EXTENSION of one whose functions are built in, in every schema.</summary>
-public sealed record BuiltInExtensionStatement : Statement;

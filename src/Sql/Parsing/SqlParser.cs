@@ -247,7 +247,7 @@ public sealed partial class SqlParser
         return true;
     }
 
-    private bool AcceptIfNotExists()
+    internal bool AcceptIfNotExists()
     {
         if (!IsWord("if") || Peek(1).Keyword != Keyword.Not || Peek(2).Keyword != Keyword.Exists)
         {

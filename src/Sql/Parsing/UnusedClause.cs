@@ -3,7 +3,7 @@ namespace Picodata.Sql.Parsing;
 /// <summary>Clauses and statements that are read, and from which nothing follows here. What would change a row, a right or a guarantee is not among them: it is built, or refused.</summary>
 public enum UnusedClause
 {
-    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, Reindex,
+    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Freeze, NoInherit, NotValid, Reindex,
     ReplicaIdentity, Rules, SchemaTimeout, Storage, Tablespace, Vacuum, Vinyl,
 }
 
@@ -18,7 +18,6 @@ public static class UnusedClauses
         [UnusedClause.ColumnStorage] = "options of columns have no effect here: rows are in memory",
         [UnusedClause.Concurrently] = "CONCURRENTLY has no effect here: REINDEX locks the table while it computes keys",
         [UnusedClause.Deferrable] = "DEFERRABLE has no effect here: this constraint is checked row by row",
-        [UnusedClause.Extension] = "CREATE EXTENSION has no effect here: gen_random_uuid, uuid_generate_v3, _v4, _v5, digest and hmac are built in, other generators and ciphers are missing",
         [UnusedClause.Freeze] = "FREEZE has no effect here",
         [UnusedClause.NoInherit] = "NO INHERIT has no effect here: partitions get all checks, and INHERITS is not supported",
         [UnusedClause.NotValid] = "NOT VALID has no effect here: existing rows are checked",

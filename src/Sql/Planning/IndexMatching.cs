@@ -21,7 +21,8 @@ internal static class IndexMatching
     public static bool IsPrimaryOrder(BoundTableSource table, OrderWish wish, List<ColumnTerm> terms, out bool reverse)
     {
         reverse = false;
-        return table.Table.PrimaryIndex is { IsUsable: true } primary && MatchesOrder(table, primary, 0, wish, terms, out reverse);
+        return table.Table.PrimaryIndex is { IsUsable: true } primary
+            && MatchesOrder(table, primary, 0, wish, terms, out reverse, out bool movesNulls) && !movesNulls;
     }
 
     public static bool NeedsReverse(BoundTableSource table, OrderWish wish, List<ColumnTerm> terms) =>
@@ -94,12 +95,14 @@ internal static class IndexMatching
 
     /// <summary>
     /// True when an index gives the wished order, forwards or in reverse. Parts that an equality fixes may be passed over. In an
-    /// index NULL is lowest; a column that is never NULL fits both ways.
+    /// index NULL is lowest; a column that is never NULL in the wanted rows fits both ways.
     /// </summary>
+    /// <param name="movesNulls">The order needs <see cref="IndexRange.MovesNulls"/>.</param>
     public static bool MatchesOrder(
-        BoundTableSource table, TableIndex index, int fixedParts, OrderWish wish, List<ColumnTerm> terms, out bool reverse)
+        BoundTableSource table, TableIndex index, int fixedParts, OrderWish wish, List<ColumnTerm> terms, out bool reverse,
+        out bool movesNulls)
     {
-        reverse = false;
+        (reverse, movesNulls) = (false, false);
         bool isSet = false;
         int part = 0;
 
@@ -134,13 +137,14 @@ internal static class IndexMatching
             }
 
             bool isReverse = index.Parts[part].Descending != key.Descending;
-            bool nullsFit = !table.Table.Columns[column.Column].IsNullable || key.NullsFirst != key.Descending;
-            if (!nullsFit || (isSet && isReverse != reverse))
+            bool nullsFit = !table.Table.Columns[column.Column].IsNullable || key.NullsFirst != key.Descending
+                || terms.Exists(term => term.Ordinal == column.Column);
+            if ((!nullsFit && part != fixedParts) || (isSet && isReverse != reverse))
             {
                 return false;
             }
 
-            reverse = isReverse;
+            (reverse, movesNulls) = (isReverse, movesNulls || !nullsFit);
             isSet = true;
             part++;
         }

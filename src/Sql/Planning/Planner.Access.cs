@@ -95,8 +95,10 @@ public sealed partial class Planner
         IndexRange range = part < index.Parts.Count ? NextPart(index, terms, equal, answered, rows, ref scanned) : new IndexRange(equal);
         scanned = isWhole ? 1 : Math.Max(1, scanned);
         bool isMany = range.In is not null || range.InArray is not null;
-        bool reverse = false;
-        bool ordered = wish is not null && MatchesOrder(table, index, equal.Count, OverKeyFields(table, index, wish), terms, out reverse);
+        (bool reverse, bool movesNulls) = (false, false);
+        bool ordered = wish is not null
+            && MatchesOrder(table, index, equal.Count, OverKeyFields(table, index, wish), terms, out reverse, out movesNulls)
+            && (!movesNulls || MayMoveNulls(table, conditions));
 
         passing = Math.Min(passing, scanned);
         double read = ordered && wish!.Limit < passing ? Math.Min(scanned, wish.Limit * scanned / Math.Max(1, passing)) : scanned;
@@ -104,7 +106,7 @@ public sealed partial class Planner
         return new Access
         {
             Index = index,
-            Range = range,
+            Range = ordered && movesNulls ? range with { MovesNulls = true } : range,
             IsDescending = ordered && reverse,
             IsPoint = isWhole && !isMany,
             Answered = answered,
@@ -113,6 +115,12 @@ public sealed partial class Planner
             Cost = DescentCost + (read * RowCost * 1.05) + (read * FilterCost * others) + SortCost(wish, ordered, scanned, passing),
         };
     }
+
+    /// <summary>
+    /// A lookup gives its rows in the index's own order. The sort of a spread table goes to the owners, who plan it again.
+    /// </summary>
+    private bool MayMoveNulls(BoundTableSource table, IReadOnlyList<BoundExpression> conditions) =>
+        !LookupChoice.MayApply(table, conditions) && isSpread?.Invoke(table.Table.SpaceId) != true;
 
     /// <summary>Share of the rows that one value of a part leaves, where there are no statistics. The first part of a partial index only says that a row is in it.</summary>
     private static double GuessedShare(TableIndex index, int part, double rows) =>

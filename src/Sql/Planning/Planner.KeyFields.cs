@@ -83,7 +83,8 @@ public sealed partial class Planner
         IReadOnlyList<BoundExpression> keys = ExpressionsOf(table, index).Keys;
         for (int i = 0; i < keys.Count; i++)
         {
-            if (index.Keys[i].Text is not null && keys[i].Equals(normal))
+            if (index.Keys[i].Text is not null && keys[i].Equals(normal)
+                && table.Table.Columns[index.PartOf(i).Ordinal].Type.Kind == normal.Type.Kind)
             {
                 var field = (BoundColumn)table.Range.ValueOf(index.PartOf(i).Ordinal);
                 if (!index.IsPartial)

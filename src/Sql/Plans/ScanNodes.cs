@@ -95,8 +95,14 @@ public sealed record IndexRange(
     /// <summary>The whole index.</summary>
     public static readonly IndexRange All = new([]);
 
-    /// <summary>True when nothing limits the scan.</summary>
-    public bool IsAll => Equal.Count == 0 && In is null && InArray is null && Lower is null && Upper is null;
+    /// <summary>The rows with NULL in the next part are read at the other end of the scan. Only a range without bounds has this.</summary>
+    public bool MovesNulls { get; init; }
+
+    /// <summary>True when the scan reads the whole index in one pass.</summary>
+    public bool IsAll => Equal.Count == 0 && IsContiguous && Lower is null && Upper is null;
+
+    /// <summary>True when one cursor reads it.</summary>
+    public bool IsContiguous => In is null && InArray is null && !MovesNulls;
 
     internal IEnumerable<BoundExpression?> Operands =>
         [.. Equal, .. In ?? [], InArray, Lower?.Value, .. Lower?.Further ?? [], Upper?.Value, .. Upper?.Further ?? []];
@@ -104,7 +110,10 @@ public sealed record IndexRange(
     /// <summary>The same range with each expression changed.</summary>
     internal IndexRange Map(Func<BoundExpression, BoundExpression> change)
     {
-        return new([.. Equal.Select(change)], In?.Select(change).ToArray(), InArray is null ? null : change(InArray), Of(Lower), Of(Upper));
+        return new([.. Equal.Select(change)], In?.Select(change).ToArray(), InArray is null ? null : change(InArray), Of(Lower), Of(Upper))
+        {
+            MovesNulls = MovesNulls,
+        };
 
         ScanBound? Of(ScanBound? bound) =>
             bound is null ? null : bound with { Value = change(bound.Value), Further = [.. bound.Further.Select(change)] };
@@ -205,7 +214,7 @@ internal static class ScanText
             terms.Add($"({next} {(range.Upper.Inclusive ? "<=" : "<")} {PlanText.Of(range.Upper.Value)})");
         }
 
-        return "(" + string.Join(" AND ", terms) + ")";
+        return terms.Count == 0 ? null : "(" + string.Join(" AND ", terms) + ")";
     }
 
     private static string Column(TableDef table, TableIndex index, int part) =>

@@ -44,6 +44,7 @@ internal static class CommandTable
 
         // Schemas and databases
         Tag<CreateSchemaStatement>((on, create) => on.Ddl.Namespaces.CreateSchemaAsync(create, element => Dispatch(on, element, "", []))),
+        Ddl<CreateExtensionStatement>("CREATE EXTENSION", ExtensionDdl.Create),
         Ddl<AlterSchemaStatement>("ALTER SCHEMA", SchemaDdl.Alter),
         Tag<CreateDatabaseStatement>((on, create) => on.Ddl.Namespaces.CreateDatabaseAsync(create)),
         Tag<AlterDatabaseStatement>((on, alter) => on.Ddl.Namespaces.AlterDatabaseAsync(alter)),
@@ -59,6 +60,7 @@ internal static class CommandTable
         // DROP and COMMENT, by kind of object
         Ddl<DropStatement>(FunctionChanges.Drop, drop => drop.Kind.IsRoutine()),
         Ddl<DropStatement>("DROP SCHEMA", SchemaDdl.Drop, drop => drop.Kind is ObjectKind.Schema),
+        Ddl<DropStatement>("DROP EXTENSION", ExtensionDdl.Drop, drop => drop.Kind is ObjectKind.Extension),
         Ddl<DropStatement>(TypeDdl.Drop, drop => drop.Kind is ObjectKind.Type or ObjectKind.Domain),
         Tag<DropStatement>((on, drop) => on.Ddl.Users.RunAsync(drop), drop => drop.Kind is ObjectKind.User or ObjectKind.Role),
         Tag<DropStatement>(
@@ -67,6 +69,7 @@ internal static class CommandTable
         Now<DropAbsentStatement>(SkipDrop),
         Ddl<CommentStatement>("COMMENT", TriggerDdl.Comment, comment => comment.Kind is "trigger"),
         Ddl<CommentStatement>("COMMENT", FunctionChanges.Comment, comment => ObjectKinds.Routine(comment.Kind) is not null),
+        Ddl<CommentStatement>("COMMENT", ExtensionDdl.Comment, comment => comment.Kind is "extension"),
         Ddl<CommentStatement>("COMMENT", CommentDdl.Run),
 
         // Administration
@@ -77,7 +80,6 @@ internal static class CommandTable
         Rows<BackupDatabaseStatement>((on, backup, _, _) => on.OwnerBackups.BackupAsync(backup)),
         Tag<RestoreDatabaseStatement>((on, restore) => on.OwnerBackups.RestoreAsync(restore)),
         Now<RestoreStatement>((on, _) => on.Restore.Refuse()),
-        Now<BuiltInExtensionStatement>((_, _) => "CREATE EXTENSION"),
 
         // Statements that run other statements
         Rows<DoStatement>((on, block, _, _) => on.Blocks.RunAsync(block)),

@@ -127,6 +127,16 @@ internal sealed class SessionCore
         }
 
         settings.SetFixed("read_preference", Engine.Parameter("read_preference").AsText);
+        if (Engine.Parameter(SqlRules.Dialect).AsText == SqlRules.Postgres)
+        {
+            settings.SetStartup(SqlRules.Dialect, SqlRules.Postgres);
+        }
+
+        if (Engine.Parameter(SqlRules.Int8Results).AsBool)
+        {
+            settings.SetStartup(SqlRules.Int8Results, "on");
+        }
+
         if (Engine.IsStandby)
         {
             settings.SetFixed("in_hot_standby", "on");

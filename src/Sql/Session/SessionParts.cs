@@ -23,7 +23,8 @@ internal sealed class SessionParts
         Portals = new Portals(core.Transaction, core.Frame, core.Counts, core.Share);
         Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits, core.Direct);
-        Plans = new SessionPlans(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread);
+        Plans = new SessionPlans(
+            core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread, core.Notices);
         var triggers = new TriggerQueue(core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);

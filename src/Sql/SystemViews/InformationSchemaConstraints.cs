@@ -31,7 +31,7 @@ internal static class InformationSchemaConstraints
                 && ClientView.IsConstraint(table, index)))
             {
                 yield return new Entry(table, IndexRows.ConstraintName(table, index), index.IsPrimary ? "PRIMARY KEY" : "UNIQUE",
-                    [.. index.Parts.Select(part => part.Ordinal)], null, index);
+                    [.. index.Keys.Select(key => key.Ordinal)], null, index);
             }
 
             foreach (ForeignKey key in table.ForeignKeys)

@@ -88,43 +88,12 @@ internal static class InformationSchemaRows
 
     public static void SetSizes(RowBuilder row, ColumnDef column)
     {
-        if (TypeModifier.Length(column.Type, column.TypeModifier) is int length)
+        foreach ((string name, _, Func<SqlType, int, long?> size) in InformationSchemaFunctions.Sizes)
         {
-            row.Set("character_maximum_length", length).Set("character_octet_length", 4L * length);
-        }
-        else if (column.Type.Name is "text" or "varchar" or "bpchar")
-        {
-            row.Set("character_octet_length", 1 << 30);
-        }
-
-        (int precision, int radix, int scale)? number = column.Type.Name switch
-        {
-            "int2" => (16, 2, 0),
-            "int4" => (32, 2, 0),
-            "int8" => (64, 2, 0),
-            _ => null,
-        };
-        if (TypeModifier.Decimal(column.Type, column.TypeModifier) is (int digits, int behind))
-        {
-            number = (digits, 10, behind);
-        }
-
-        if (number is (int precision, int radix, int scale) known)
-        {
-            row.Set("numeric_precision", known.precision).Set("numeric_precision_radix", known.radix).Set("numeric_scale", known.scale);
-        }
-        else if (column.Type.Name is "float4" or "float8")
-        {
-            row.Set("numeric_precision", column.Type.Name == "float4" ? 24 : 53).Set("numeric_precision_radix", 2);
-        }
-        else if (column.Type.Name == "numeric")
-        {
-            row.Set("numeric_precision_radix", 10);
-        }
-
-        if (column.Type.Kind is DatumKind.Timestamp or DatumKind.Time or DatumKind.Interval or DatumKind.Date)
-        {
-            row.Set("datetime_precision", column.Type.Kind == DatumKind.Date ? 0 : column.TypeModifier < 0 ? 6 : column.TypeModifier);
+            if (size(column.Type, column.TypeModifier) is { } number)
+            {
+                row.Set(name, number);
+            }
         }
     }
 
@@ -140,7 +109,8 @@ internal static class InformationSchemaRows
     }
 
     /// <summary>data_type: arrays are all ARRAY.</summary>
-    public static string DataType(SqlType type) => type.IsArray && type.Name[0] == '_' ? "ARRAY" : type.IsUserDefined ? "USER-DEFINED" : type.DisplayName;
+    public static string DataType(SqlType type) =>
+        type.IsArray && type.Name[0] == '_' ? "ARRAY" : type.IsUserDefined || type.IsOfExtension ? "USER-DEFINED" : type.DisplayName;
 
     private static IEnumerable<Datum[]> Views(SystemScan scan)
     {

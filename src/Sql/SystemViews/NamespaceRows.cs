@@ -74,6 +74,8 @@ internal static class NamespaceRows
     {
         SchemaCatalog => catalog.FindSchema(oid)?.Comment,
         DatabaseCatalog => FindDatabase(catalog, oid)?.Comment,
+        ExtensionRows.OfExtensions =>
+            catalog.Schemas.SelectMany(schema => schema.Extensions).FirstOrDefault(one => Extension.Find(one.Name)?.Oid == oid)?.Comment,
         _ => null,
     };
 

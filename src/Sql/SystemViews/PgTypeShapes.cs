@@ -137,6 +137,16 @@ internal static class PgTypeShapes
         6153 _tstzmultirange -1 f b A f 4534 0 750 751 2400 2401 0 0 6179 d x 0
         6155 _datemultirange -1 f b A f 4535 0 750 751 2400 2401 0 0 6179 i x 0
         6157 _int8multirange -1 f b A f 4536 0 750 751 2400 2401 0 0 6179 d x 0
+        10901 citext -1 f b S f 0 10902 10920 10921 10922 10923 0 0 0 i x 100
+        10902 _citext -1 f b A f 10901 0 750 751 2400 2401 0 0 6179 i x 100
+        10903 hstore -1 f b U f 0 10904 10924 10925 10926 10927 0 0 0 i x 0
+        10904 _hstore -1 f b A f 10903 0 750 751 2400 2401 0 0 6179 i x 0
+        10905 ltree -1 f b U f 0 10906 10928 10929 10930 10931 0 0 0 i x 0
+        10906 _ltree -1 f b A f 10905 0 750 751 2400 2401 0 0 6179 i x 0
+        10907 lquery -1 f b U f 0 10908 10932 10933 10934 10935 0 0 0 i x 0
+        10908 _lquery -1 f b A f 10907 0 750 751 2400 2401 0 0 6179 i x 0
+        10909 ltxtquery -1 f b U f 0 10910 10936 10937 10938 10939 0 0 0 i x 0
+        10910 _ltxtquery -1 f b A f 10909 0 750 751 2400 2401 0 0 6179 i x 0
         """;
 
     /// <summary>oid name result arguments of the functions named above.</summary>
@@ -402,5 +412,25 @@ internal static class PgTypeShapes
         6098 jsonb_subscript_handler 2281 2281
         6179 array_subscript_handler 2281 2281
         6180 raw_array_subscript_handler 2281 2281
+        10920 citextin 10901 2275
+        10921 citextout 2275 10901
+        10922 citextrecv 10901 2281
+        10923 citextsend 17 10901
+        10924 hstore_in 10903 2275
+        10925 hstore_out 2275 10903
+        10926 hstore_recv 10903 2281
+        10927 hstore_send 17 10903
+        10928 ltree_in 10905 2275
+        10929 ltree_out 2275 10905
+        10930 ltree_recv 10905 2281
+        10931 ltree_send 17 10905
+        10932 lquery_in 10907 2275
+        10933 lquery_out 2275 10907
+        10934 lquery_recv 10907 2281
+        10935 lquery_send 17 10907
+        10936 ltxtq_in 10909 2275
+        10937 ltxtq_out 2275 10909
+        10938 ltxtq_recv 10909 2281
+        10939 ltxtq_send 17 10909
         """;
 }

@@ -25,7 +25,6 @@ internal static class RoutineRows
         Add("pg_aggregate", AggregateRows.Rows);
         Add("pg_trigger", scan => Triggers(scan).Select(one => Trigger(scan, one.Table, one.Trigger)));
         Add("pg_depend", Dependencies);
-        Add("pg_extension", scan => [Extension(scan)]);
         Add("information_schema.routines", scan => scan.Catalog.StoredFunctions.Where(scan.Visible.Shows).Select(function => Routine(scan, function)));
         Add("information_schema.parameters", scan => scan.Catalog.StoredFunctions.Where(scan.Visible.Shows).SelectMany(function => Parameters(scan, function)));
         Add("information_schema.triggers", StandardTriggers);
@@ -144,16 +143,6 @@ internal static class RoutineRows
         row = all.Any(parameter => parameter.Name.Length > 0) ? row.SetArray("proargnames", all.Select(parameter => parameter.Name)) : row;
         return (function.Settings.Count > 0 ? row.SetArray("proconfig", function.Settings.Select(setting => $"{setting.Name}={setting.Value}")) : row).Done();
     }
-
-    /// <summary>PostgreSQL installs PL/pgSQL as an extension. Its oid is below those of users, so pg_dump leaves it out.</summary>
-    private static Datum[] Extension(SystemScan scan) => scan.Row()
-        .Set("oid", Plpgsql - 4)
-        .Set("extname", "plpgsql")
-        .Set("extowner", CatalogOids.Role(UserCatalog.Admin))
-        .Set("extnamespace", CatalogOids.Namespace("pg_catalog"))
-        .Set("extrelocatable", false)
-        .Set("extversion", "1.0")
-        .Done();
 
     private static StoredTrigger? OriginOf(SystemScan scan, TableDef table, StoredTrigger trigger) =>
         trigger.IsInherited ? PartitionTriggers.Origins(scan.Catalog.PartitionOf(table)).FirstOrDefault(origin => origin.Name == trigger.Name) : null;

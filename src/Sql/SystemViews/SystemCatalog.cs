@@ -26,6 +26,7 @@ public static class SystemCatalog
         AccessLists.Register();
         DumpFunctions.Register();
         KeyPrimaryFunction.Register();
+        InformationSchemaFunctions.Register();
         FunctionRegistration.Finish();
         return true;
     });
@@ -62,6 +63,7 @@ public static class SystemCatalog
         UserTypeRows.AddTo(rows);
         RoutineRows.AddTo(rows);
         TextDependencies.AddTo(rows);
+        ExtensionRows.AddTo(rows);
         var relations = new List<VirtualTableDef>();
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);

@@ -66,7 +66,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
         SqlType element = type.Element ?? type;
         return element.Name switch
         {
-            "text" or "varchar" or "bpchar" => 100,
+            "text" or "varchar" or "bpchar" or "citext" => 100,
             "name" => 950,
             _ => 0,
         };

@@ -138,7 +138,7 @@ internal sealed class TableScript
     }
 
     private string Parts(TableIndex index) =>
-        string.Join(", ", index.Parts.Select(part => Identifiers.Quote(table.Columns[part.Ordinal].Name) + (part.Descending ? " DESC" : "")));
+        string.Join(", ", index.Keys.Select(key => Identifiers.Quote(table.Columns[key.Ordinal].Name) + (key.Descending ? " DESC" : "")));
 
     private string Renamed(string old) => old.StartsWith(table.Name, StringComparison.Ordinal) ? name + old[table.Name.Length..] : $"{name}_{old}";
 

@@ -81,7 +81,7 @@ internal static class TypeRows
         RowBuilder row = scan.Row()
             .Set("oid", long.Parse(fields[0]))
             .Set("typname", fields[1])
-            .Set("typnamespace", CatalogOids.PgCatalog)
+            .Set("typnamespace", ExtensionRows.SchemaOfType(scan.Catalog, uint.Parse(fields[0])))
             .Set("typowner", CatalogOids.Role(1))
             .Set("typlen", long.Parse(fields[2]))
             .Set("typbyval", fields[3] == "t")

@@ -42,7 +42,7 @@ internal static class UserTypeInformation
     private static Datum[] Domain(SystemScan scan, DomainType domain)
     {
         RowBuilder row = Named(scan, Named(scan, scan.Row(), "domain", domain.Type), "udt", domain.Over)
-            .Set("data_type", domain.Over.IsUserDefined ? "USER-DEFINED" : domain.Over.DisplayName)
+            .Set("data_type", domain.Over.IsUserDefined || domain.Over.IsOfExtension ? "USER-DEFINED" : domain.Over.DisplayName)
             .Set("domain_default", UserTypeRows.DefaultOf(scan, domain))
             .Set("dtd_identifier", "1");
         InformationSchemaRows.SetSizes(row, new ColumnDef(domain.Name, domain.Over) { TypeModifier = domain.Row.Modifier });

@@ -12,7 +12,7 @@ namespace Picodata.Sql.Types;
 /// | int2, int4, int8, oid family | shortest integer form |
 /// | float4, float8 | float 64 |
 /// | numeric | ext 1 (decimal), at most 38 digits, else 22003 |
-/// | text family, json, jsonb, "char", name | str |
+/// | text family, citext, json, jsonb, "char", name | str |
 /// | bytea | bin |
 /// | bool | bool |
 /// | uuid | ext 2 |
@@ -70,6 +70,7 @@ public abstract class ColumnCodec
     public static FieldType FormatType(SqlType type) => type.Kind switch
     {
         _ when type == SqlType.Json || type == SqlType.Jsonb => FieldType.Any,
+        _ when type == SqlType.Citext => FieldType.String,
         DatumKind.Int => FieldType.Integer,
         DatumKind.Text => FieldType.String,
         DatumKind.Double => FieldType.Double,
@@ -140,6 +141,7 @@ public abstract class ColumnCodec
         DatumKind.Date or DatumKind.Timestamp => new MomentColumn(type),
         DatumKind.Time => new TimeColumn(),
         DatumKind.Interval => new IntervalColumn(),
+        DatumKind.Custom when type == SqlType.Citext => new CitextColumn(),
         DatumKind.Custom => type == SqlType.Jsonb ? new JsonbColumn() : new CustomColumn((CustomCodec)TypeCodec.For(type)),
         _ => null,
     };

@@ -8,17 +8,42 @@ namespace Picodata.Sql.Types;
 /// <summary>A pg_lsn, or a tid with its block above the 16 bits of its offset.</summary>
 internal sealed class PositionValue(SqlType type, ulong number) : CustomValue
 {
+    /// <summary>Of a tid without a <see cref="Key"/>: the key of the first row that it has matched.</summary>
+    private byte[]? matched;
+
     public override SqlType Type => type;
 
     public ulong Number => number;
+
+    /// <summary>The key of the row, in a tid whose number is only a hash. Null in one that a client has sent.</summary>
+    public byte[]? Key { get; init; }
+
+    public override long Size => 56 + (Key?.Length ?? 0);
 
     public static Datum Lsn(ulong number) => Datum.Custom(new PositionValue(SqlType.PgLsn, number));
 
     public static Datum Tid(ulong number) => Datum.Custom(new PositionValue(SqlType.Tid, number));
 
-    public override int CompareTo(CustomValue other) => number.CompareTo(((PositionValue)other).Number);
+    /// <summary>21000 when a tid without a key turns out to name two rows.</summary>
+    public override int CompareTo(CustomValue other)
+    {
+        var right = (PositionValue)other;
+        return number != right.Number ? number.CompareTo(right.Number) : (Key, right.Key) switch
+        {
+            (null, null) => 0,
+            (null, { } key) => Match(key),
+            ({ } key, null) => right.Match(key),
+            var (own, others) => own.AsSpan().SequenceCompareTo(others),
+        };
+    }
 
     public override int Hash() => number.GetHashCode();
+
+    private int Match(byte[] key) => (Interlocked.CompareExchange(ref matched, key, null) ?? key).AsSpan().SequenceEqual(key)
+        ? 0
+        : throw new DbException(
+            SqlStates.CardinalityViolation, $"ctid ({number >> 16},{(ushort)number}) names more than one row",
+            "The ctid of this table is a hash of its primary key.", "Use the columns of the primary key.");
 }
 
 /// <summary>Binary and stored: the number in as many bytes as the type is long, the highest first.</summary>

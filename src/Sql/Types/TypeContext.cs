@@ -50,6 +50,8 @@ public sealed class TypeContext
 
     internal TrigramThresholds TrigramThresholds { get; set; } = TrigramThresholds.Default;
 
+    internal SqlRules Rules { get; set; }
+
     /// <summary>Of all text on the connection. Codecs apply it to text inside of binary forms; their text forms are UTF-8.</summary>
     public ClientEncoding Encoding { get; set; } = ClientEncoding.Utf8;
 

@@ -458,7 +458,7 @@ internal sealed unsafe class KeyDef
             case 2:
                 return Mix(hash, ScalarOrder.OrderedBits(ScalarOrder.ToDouble(value)));
             case 3 when part.IgnoreCase:
-                return HashBytes(hash, Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(RawTuple.ReadBytes(value)).ToUpperInvariant()));
+                return HashBytes(hash, Encoding.UTF8.GetBytes(Core.CaseFolding.Fold(Encoding.UTF8.GetString(RawTuple.ReadBytes(value)))));
             case 3 or 4:
                 return HashBytes(hash, RawTuple.ReadBytes(value));
             case 6:

@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Text;
 using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
@@ -77,9 +76,7 @@ internal static unsafe class ScalarOrder
     public static int CompareStrings(byte* a, byte* b, bool ignoreCase)
     {
         ReadOnlySpan<byte> bytesA = RawTuple.ReadBytes(a), bytesB = RawTuple.ReadBytes(b);
-        return ignoreCase
-            ? string.Compare(Encoding.UTF8.GetString(bytesA), Encoding.UTF8.GetString(bytesB), StringComparison.OrdinalIgnoreCase)
-            : bytesA.SequenceCompareTo(bytesB);
+        return ignoreCase ? Core.CaseFolding.Compare(bytesA, bytesB) : bytesA.SequenceCompareTo(bytesB);
     }
 
     public static int CompareNumbers(byte* a, byte* b)

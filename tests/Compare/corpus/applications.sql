@@ -43,9 +43,45 @@ select attnum, attname, atttypid, attisdropped, attnotnull, atthasdef from pg_at
 drop table app_memo;
 
 create table app_tag (name text primary key);
--- differs: not-supported
-select ctid from app_tag;
-drop table app_tag;
+insert into app_tag select 'tag' || i from generate_series(1, 50) i;
+select count(distinct ctid) from app_tag where ctid between '(0,0)' and '(4294967295,0)';
+delete from app_tag where ctid in (select ctid from app_tag order by name limit 2 for update skip locked) returning name;
+delete from app_tag where ctid = any(array(select ctid from app_tag where name like 'tag2_')) returning name;
+update app_tag set name = 'found' where ctid = (select ctid::text from app_tag where name = 'tag7')::tid returning name;
+select count(*) from app_tag a join app_tag b on a.ctid = b.ctid;
+create table app_pair (a int, b uuid, c bigint, primary key (a, b));
+insert into app_pair select i % 3, md5(i::text)::uuid, i from generate_series(1, 30) i;
+delete from app_pair where ctid in (select ctid from app_pair order by c limit 3) returning c;
+select count(*) from app_pair a join app_pair b on a.ctid = b.ctid;
+create table app_flake (id bigint primary key);
+insert into app_flake values (1), (9007199254740993), (-9007199254740993);
+select count(distinct ctid) from app_flake where ctid between '(0,0)' and '(4294967295,0)';
+delete from app_flake where ctid = (select ctid from app_flake where id > 1) returning id;
+create table app_log (k int, v text) partition by list (k);
+create table app_log1 partition of app_log (primary key (v)) for values in (1);
+create table app_log2 partition of app_log for values in (2);
+insert into app_log values (1, 'a'), (1, 'b'), (2, 'a'), (2, 'a') returning ctid is not null;
+select count(distinct (tableoid, ctid)) from app_log;
+delete from app_log where (tableoid, ctid) in (select tableoid, ctid from app_log where v = 'b') returning *, ctid is not null;
+
+-- River tells an inserted row from an updated one by xmax
+insert into app_tag values ('found'), ('new') on conflict (name) do update set name = excluded.name returning name, xmax = 0;
+insert into app_tag values ('newer') returning xmax::text;
+select count(c.xmin) from pg_class c where relname = 'app_tag';
+select xmin from pg_tables;
+drop table app_tag, app_pair, app_flake, app_log;
+
+-- pg-boss
+select sha224('queue'), sha224('');
+
+-- PostgREST
+create domain app_code as varchar(5);
+create table app_goods (name varchar(12), price numeric(8, 2), code app_code, n int, r real, at timestamp(3), span interval day, bits bit(3));
+select a.attname, information_schema._pg_{{char_max_length|char_octet_length|numeric_precision|numeric_precision_radix|numeric_scale|datetime_precision}}(
+    information_schema._pg_truetypid(a.*, t.*), information_schema._pg_truetypmod(a.*, t.*))
+  from pg_attribute a join pg_type t on t.oid = a.atttypid where a.attrelid = 'app_goods'::regclass and a.attnum > 0 order by a.attnum;
+drop table app_goods;
+drop domain app_code;
 
 select pg_column_size({{1::int4|1::int8|true|'héron'::text || ''|'\x0102'::bytea || ''|null::text}});
 

@@ -58,7 +58,7 @@ internal static class ColumnBinder
     }
 
     /// <summary>
-    /// Resolves a system column of a table: tableoid, the row's bucket, its version or its address. Returns null for other names.
+    /// Resolves a system column of a table: tableoid, the row's bucket, its version, locker or address. Returns null for other names.
     /// </summary>
     public static BoundExpression? SystemColumn(BindingContext context, BoundRange range, string name) => name switch
     {
@@ -67,7 +67,8 @@ internal static class ColumnBinder
         "tableoid" when range.Columns.FirstOrDefault(c => c.TableOid != 0) is { } column =>
             new BoundConstant(Datum.Int(column.TableOid), SqlType.Oid_),
         BucketFunction.Column => BucketFunction.ColumnOf(range, context.Catalog),
-        RowVersion.Column => RowVersion.ColumnOf(range),
+        RowVersion.Column => RowVersion.ColumnOf(range, context.Catalog),
+        RowLocker.Column => RowLocker.ColumnOf(range),
         RowAddress.Column => RowAddress.ColumnOf(range),
         _ => null,
     };

@@ -71,23 +71,17 @@ internal static class ConstantFolding
     }
 
     /// <summary>
-    /// Folds a call. Arithmetic on narrow integers uses the function for bigint (see <see cref="NarrowIntegers"/>). A constant that exceeds
-    /// its type becomes a bigint.
+    /// Folds a call. By Picodata's rules, arithmetic on narrow integers uses the function for bigint (see <see cref="NarrowIntegers"/>),
+    /// and a constant that exceeds its type becomes a bigint.
     /// </summary>
     public static BoundExpression FoldArithmetic(BindingContext context, BoundCall call, Expr? written)
     {
-        bool isArithmetic = call.Type is { IsInteger: true, Length: < 8 } && call.Arguments.All(argument => argument.Type.IsInteger)
-            && (call.Operator is not null || call.Function.Name is "abs" or "gcd" or "lcm");
-        if (!isArithmetic || (written is not null && HasWrittenType(written)))
+        if (!NarrowArithmetic.IsChecked(call) || context.HasPostgresRules || (written is not null && HasWrittenType(written)))
         {
             return FoldCall(context, call);
         }
 
-        ResolvedFunction wide =
-            call.Operator is null ? context.Functions.Resolve(call.Function.Name, [.. call.Arguments.Select(_ => SqlType.Int8)])
-            : call.Arguments.Count == 1 ? OperatorTable.ResolvePrefix(call.Operator, SqlType.Int8)
-            : OperatorTable.Resolve(call.Operator, SqlType.Int8, SqlType.Int8);
-        BoundExpression result = FoldCall(context, call with { Function = wide });
+        BoundExpression result = FoldCall(context, NarrowArithmetic.Unchecked(call));
         return result is BoundConstant constant && !NarrowIntegers.Fits(constant.Value, call.Type)
             ? constant with { Type = SqlType.Int8 }
             : result;

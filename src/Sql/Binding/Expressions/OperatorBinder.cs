@@ -36,7 +36,7 @@ internal static class OperatorBinder
 
         (left, right) = (Settled(context, left), Settled(context, right));
 
-        if (comparison is { } simple && left.Type == right.Type && (left.Type.Kind == DatumKind.Int || left.Type.Category == 'S'))
+        if (comparison is { } simple && left.Type == right.Type && (left.Type.Kind == DatumKind.Int || left.Type.IsString))
         {
             return CharPadding.MakeComparison(context, simple, left, right);
         }
@@ -64,7 +64,7 @@ internal static class OperatorBinder
     /// <summary>True when values of both types can be compared in one order without conversion.</summary>
     public static bool SameOrder(SqlType left, SqlType right) =>
         left == right ? left != SqlType.Unknown && left != SqlType.Json && (left.Kind != DatumKind.Custom || OperatorTable.IsOrdered(left))
-        : left.Kind == right.Kind && (left.Kind is DatumKind.Int or DatumKind.Double || (left.Category == 'S' && right.Category == 'S'));
+        : left.Kind == right.Kind && (left.Kind is DatumKind.Int or DatumKind.Double || (left.IsString && right.IsString));
 
     public static ComparisonOperator? ComparisonOf(string name) => name switch
     {

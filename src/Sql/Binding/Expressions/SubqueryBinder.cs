@@ -61,6 +61,11 @@ internal static class SubqueryBinder
             columns = query.ResultColumns;
         }
 
+        if (op == "=" && !isAll && left is [var address] && RowAddress.OnKeys(address, query) is var (key, keys))
+        {
+            (left, query, columns) = ([key], keys, keys.ResultColumns);
+        }
+
         var locals = new BoundLocal[columns.Count];
         var conditions = new BoundExpression[columns.Count];
         var lefts = new BoundExpression[columns.Count];

@@ -11,7 +11,8 @@ namespace Picodata.Sql;
 /// The values that tell the rows of a routed table apart, although its leaves may have different primary keys and equal row ids.
 ///
 /// 1. A row key (<see cref="ReachedTables.RowKeyColumn"/>) is the oid of the row's leaf, followed by its primary key in the holder.
-/// 2. The row id that <c>ctid</c> shows has the holder's number above the bits of the holder's own row id.
+/// 2. The row id that <c>ctid</c> shows has the holder's number above the bits of the holder's own row id. If a holder has a
+///    primary key instead, <c>ctid</c> is made of the row key.
 /// </summary>
 internal static class RowKeys
 {
@@ -30,20 +31,24 @@ internal static class RowKeys
         TableIndex primary = holder.Table.PrimaryIndex!;
         ColumnCodec[] codecs = TableCodecs.OfKey(holder.Table, primary);
         BoundExpression leaf = holder.IsLeaf ? new BoundConstant(Datum.Int(holder.Table.Oid), SqlType.Oid_) : holder.Router.TableOid(range);
-        return Call("row_key", SqlType.Bytea, [leaf, .. primary.Parts.Select(part => range.ValueOf(part.Ordinal))], (values, _) =>
-        {
-            Span<byte> oid = stackalloc byte[OidBytes];
-            BinaryPrimitives.WriteUInt32BigEndian(oid, (uint)values[0].AsInt);
-            var key = new MsgPackWriter(32);
-            key.WriteRaw(oid);
-            key.WriteArrayHead(codecs.Length);
-            for (int i = 0; i < codecs.Length; i++)
-            {
-                codecs[i].WriteExact(values[i + 1], key);
-            }
+        return Call(
+            "row_key", SqlType.Bytea, [leaf, .. primary.Parts.Select(part => range.ValueOf(part.Ordinal))],
+            (values, _) => Of((uint)values[0].AsInt, codecs, values[1..]));
+    }
 
-            return Datum.Bytes(key.ToArray());
-        });
+    public static Datum Of(uint leaf, ColumnCodec[] codecs, ReadOnlySpan<Datum> primaryKey)
+    {
+        Span<byte> oid = stackalloc byte[OidBytes];
+        BinaryPrimitives.WriteUInt32BigEndian(oid, leaf);
+        var key = new MsgPackWriter(32);
+        key.WriteRaw(oid);
+        key.WriteArrayHead(codecs.Length);
+        for (int i = 0; i < codecs.Length; i++)
+        {
+            codecs[i].WriteExact(primaryKey[i], key);
+        }
+
+        return Datum.Bytes(key.ToArray());
     }
 
     /// <summary>The conditions on a holder's primary key that follow when the row key has a value.</summary>
@@ -67,30 +72,34 @@ internal static class RowKeys
         }
     }
 
-    /// <summary>The ordinal of a holder's primary key if that is one integer; else -1.</summary>
-    public static int IdOrdinal(Partition holder) =>
-        holder.Table.PrimaryIndex!.Parts is [var only] && holder.Table.Columns[only.Ordinal].Type.Kind == DatumKind.Int ? only.Ordinal : -1;
+    /// <summary>True for a routed table without a primary key, of which a partition has one.</summary>
+    public static bool LacksRowIds(TableDef table) =>
+        table.IsRouted && IdOrdinal(table) >= 0 && table.Partition!.Holders.Any(holder => IdOrdinal(holder) < 0);
 
-    /// <summary>Computes the row id over a range of a holder.</summary>
-    public static BoundExpression IdOf(Partition holder, BoundRange range)
+    /// <summary>The ordinal of a table's hidden row id; -1 if it has a primary key.</summary>
+    public static int IdOrdinal(TableDef table) =>
+        table.PrimaryIndex!.Parts[0].Ordinal is var first && table.Columns[first].IsHidden ? first : -1;
+
+    /// <summary>Computes the row id over a range of a holder. It is NULL in a holder with a primary key.</summary>
+    public static BoundExpression IdOf(Partition holder, BoundRange range) => IdOrdinal(holder.Table) switch
     {
-        BoundExpression own = range.ValueOf(holder.Table.PrimaryIndex!.Parts[0].Ordinal);
-        return holder.IsLeaf ? Call("row_id", SqlType.Int8, [own], (values, _) => IdOf(holder, values[0])) : own;
-    }
+        < 0 => BoundConstant.NullOf(SqlType.Int8),
+        var own when holder.IsLeaf => Call("row_id", SqlType.Int8, [range.ValueOf(own)], (values, _) => IdOf(holder, values[0])),
+        var own => range.ValueOf(own),
+    };
 
     public static bool FitsId(Datum key) => !key.IsNull && key.AsInt >> IdBits == 0;
 
-    /// <summary>Returns the row id of a row with this primary key; 0A000 if the key does not fit into one.</summary>
+    /// <summary>Returns the row id of a row with this id in its holder; 0A000 if that is too large.</summary>
     public static Datum IdOf(Partition holder, Datum key) => !holder.IsLeaf ? key
-        : IdOrdinal(holder) >= 0 && FitsId(key) ? Datum.Int(FirstId(holder) + key.AsInt)
+        : FitsId(key) ? Datum.Int(FirstId(holder) + key.AsInt)
         : throw new DbException(
-            SqlStates.FeatureNotSupported,
-            $"ctid is not supported for rows of partition \"{holder.Table.Name}\": its primary key is not one small integer",
-            hint: "Use the columns of the primary key.");
+            SqlStates.FeatureNotSupported, $"ctid is not supported for partition \"{holder.Table.Name}\": it has had too many rows",
+            hint: "Give the partition a primary key.");
 
     /// <summary>The condition on a holder's primary key that follows when the row id has a value.</summary>
     public static IEnumerable<BoundExpression> IdEquals(Partition holder, BoundRange range, BoundExpression id) =>
-        IdOrdinal(holder) is >= 0 and var ordinal
+        IdOrdinal(holder.Table) is >= 0 and var ordinal
             ? [new BoundComparison(ComparisonOperator.Equal, range.ValueOf(ordinal), Call("own_id", SqlType.Int8, [id], (values, _) =>
                 Datum.Int(unchecked(values[0].AsInt - FirstId(holder)))))]
             : [];

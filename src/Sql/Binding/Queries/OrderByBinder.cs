@@ -19,7 +19,7 @@ internal static class OrderByBinder
             bool descending = IsDescending(frame.Context, item);
             if (!order.Exists(o => o.Target == target))
             {
-                order.Add(new BoundTargetSort(target, descending, NullsFirst(item, descending)));
+                order.Add(new BoundTargetSort(target, descending, NullsFirst(frame.Context, item, descending)));
             }
         }
 
@@ -34,7 +34,7 @@ internal static class OrderByBinder
             BoundExpression key = Coercion.ResolveUnknown(frame.Context, ExpressionBinder.Bind(items[i].Expr, frame));
             RequireOrdered(key.Type, items[i].Expr.Position);
             bool descending = IsDescending(frame.Context, items[i]);
-            keys[i] = new BoundSortKey(key, descending, NullsFirst(items[i], descending));
+            keys[i] = new BoundSortKey(key, descending, NullsFirst(frame.Context, items[i], descending));
         }
 
         return keys;
@@ -48,12 +48,12 @@ internal static class OrderByBinder
         return item.IsDescending || item.Operator is ">" or ">=" or "~>~";
     }
 
-    /// <summary>NULL sorts lowest unless the query has NULLS FIRST or NULLS LAST.</summary>
-    public static bool NullsFirst(OrderItem item, bool descending) => item.Nulls switch
+    /// <summary>Without NULLS FIRST or NULLS LAST, NULL sorts lowest by Picodata's rules and highest by PostgreSQL's.</summary>
+    public static bool NullsFirst(BindingContext context, OrderItem item, bool descending) => item.Nulls switch
     {
         NullsOrder.First => true,
         NullsOrder.Last => false,
-        _ => !descending,
+        _ => descending == context.HasPostgresRules,
     };
 
     public static void RequireOrdered(SqlType type, int position, string need = "ordering")

@@ -83,7 +83,7 @@ internal static class QueryBinder
             int target = FindOutput(body, item.Expr);
             bool descending = OrderByBinder.IsDescending(context, item);
             OrderByBinder.RequireOrdered(body.Targets[target].Column.Type, item.Expr.Position);
-            order.Add(new BoundTargetSort(target, descending, OrderByBinder.NullsFirst(item, descending)));
+            order.Add(new BoundTargetSort(target, descending, OrderByBinder.NullsFirst(context, item, descending)));
         }
 
         return new BoundQuery

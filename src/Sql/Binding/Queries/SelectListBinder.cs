@@ -33,7 +33,7 @@ internal static class SelectListBinder
                 default:
                     BoundExpression e = ExpressionBinder.Bind(item.Expr, frame);
                     e = resolveUnknown ? Coercion.ResolveUnknown(context, e) : e;
-                    targets.Add(MarkUnnamed(item, MakeTarget(e, OutputNames.OfItem(item))));
+                    targets.Add(MarkUnnamed(item, WithModifier(context, item, MakeTarget(e, OutputNames.OfItem(item)))));
                     break;
             }
         }
@@ -51,6 +51,12 @@ internal static class SelectListBinder
 
         return new BoundTarget(e, new ResultColumn(name, e.Type, e is BoundCast { TypeModifier: >= 0 } cast ? cast.TypeModifier : -1));
     }
+
+    /// <summary>Under PostgreSQL's rules, the cast of a constant is described with its length or precision.</summary>
+    private static BoundTarget WithModifier(BindingContext context, SelectItem item, BoundTarget target) =>
+        context.HasPostgresRules && (item.Expr, target.Expression) is (CastExpr cast, BoundConstant)
+            ? target with { Column = target.Column with { TypeModifier = TypeNames.Declared(cast.Type, context.Catalog).Modifier } }
+            : target;
 
     private static BoundTarget MarkUnnamed(SelectItem item, BoundTarget target) =>
         item is { Alias: null, Expr: not ColumnExpr } ? target with { Column = target.Column with { IsUnnamed = true } } : target;

@@ -19,7 +19,7 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
     {
         CheckNames(call);
         var candidates = new List<CallCandidate>();
-        bool comesLast = TrigramFunctions.HasName(call.Name.Name) || HashFunctions.HasName(call.Name.Name);
+        bool comesLast = ExtensionFunctions.HasName(call.Name.Name) || HashFunctions.HasName(call.Name.Name);
         foreach (SchemaDef schema in catalog.SchemasOfFunctions(call.Name.Schema)
             .OrderBy(schema => comesLast && schema.Oid == CatalogOids.PgCatalog))
         {

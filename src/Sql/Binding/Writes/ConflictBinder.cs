@@ -65,6 +65,7 @@ internal static class ConflictBinder
         // A bare name refers to the existing row, as in Picodata. The new row is named excluded.
         scope.Ranges.Add(written.Views.Count > 0 ? excluded.Range : excluded.Source.Range);
         BoundExpression? where = ExpressionBinder.BindWhere(clause.Where, scope);
+        written.Range.IsUpserted = true;
         return new BoundConflict
         {
             Action = ConflictAction.Update,
@@ -97,7 +98,7 @@ internal static class ConflictBinder
         // A full index comes first: it detects every conflict that a partial index with the same keys detects.
         foreach ((IndexExpressions keys, TableIndex index) in Arbiters(table, range).OrderBy(one => one.Keys.Predicate is not null))
         {
-            IndexExpressions own = keys.Map(NormalForm.Of);
+            IndexExpressions own = keys.Map(key => NormalForm.Of(KeyImages.Original(key)));
             if (own.Keys.All(wanted.Contains) && wanted.All(own.Keys.Contains)
                 && (own.Predicate is null || (where is not null && Implication.Holds([where], own.Predicate))))
             {

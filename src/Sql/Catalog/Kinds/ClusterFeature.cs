@@ -97,6 +97,12 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature ExclusionConstraints { get; } = new("an exclusion constraint", Releases.V030);
 
+    public static ClusterFeature Dialects { get; } = new("keeping a choice of SQL rules", Releases.V030);
+
+    public static ClusterFeature Extensions { get; } = new("recording an extension", Releases.V030);
+
+    public static ClusterFeature KeyImages { get; } = new("a unique key over jsonb or an array", Releases.V030);
+
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);
 
     public static ClusterFeature WritePrivileges { get; } =

@@ -402,6 +402,12 @@ internal sealed class SessionSettings
             case "bytea_output":
                 Types.ByteaOutput = value == "escape" ? ByteaOutput.Escape : ByteaOutput.Hex;
                 break;
+            case SqlRules.Dialect:
+                Types.Rules = Types.Rules with { ArePostgres = value == SqlRules.Postgres };
+                break;
+            case SqlRules.Int8Results:
+                Types.Rules = Types.Rules with { HasInt8Results = value == "on" };
+                break;
             case "pico_query_metadata":
                 SendsMetadata = value == "on";
                 break;

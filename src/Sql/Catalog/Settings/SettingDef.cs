@@ -132,6 +132,8 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("server_version_num", SettingKind.Integer, "150000") { IsReadOnly = true },
         new("session_authorization", SettingKind.String, "admin") { IsReported = true },
         new("session_replication_role", SettingKind.Enum, "origin") { Values = ["origin", "replica", "local"], IsOfAdmin = true },
+        new(SqlRules.Dialect, SettingKind.Enum, SqlRules.Picodata) { Values = [SqlRules.Picodata, SqlRules.Postgres] },
+        new(SqlRules.Int8Results, SettingKind.Bool, "off"),
         new("sql_motion_row_max", SettingKind.Integer, "5000") { Min = 0 },
         new("sql_vdbe_opcode_max", SettingKind.Integer, "45000") { Min = 0 },
         new("ssl_renegotiation_limit", SettingKind.Integer, "0") { Unit = "kB", Min = 0, Max = 0, Only = ["0"] },

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -28,6 +29,12 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
 
     /// <summary>Its value in a cluster that is older than the parameter; null for the default. RESET ALL leaves such a parameter alone.</summary>
     public Datum? WhenMissing { get; init; }
+
+    /// <summary>The texts that it may have; empty for any.</summary>
+    public string[] Choices { get; init; } = [];
+
+    /// <summary>What all members must know before it is set.</summary>
+    public ClusterFeature? Feature { get; init; }
 
     /// <summary>Smallest number allowed.</summary>
     public double Min { get; init; }
@@ -74,7 +81,20 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("sql_preemption_opcode_max", SystemParameterType.Unsigned, "1024") { Min = 1, WithoutEffect = OwnThreads },
         new("jwt_secret", SystemParameterType.Text, "") { WithoutEffect = "web UI tokens are random and unsigned, and web UI login cannot be turned off" },
         new("sql_motion_row_max", SystemParameterType.Unsigned, "5000") { Help = "Maximum number of rows that a statement moves between replicasets; the default and 0 mean no limit" },
-        new("read_preference", SystemParameterType.Text, "leader") { Help = "What new sessions read: leader is current; replica and any may use replicas, which lag" },
+        new("read_preference", SystemParameterType.Text, "leader")
+        {
+            Choices = ["leader", "replica", "any"],
+            Help = "What new sessions read: leader is current; replica and any may use replicas, which lag",
+        },
+        new(SqlRules.Dialect, SystemParameterType.Text, SqlRules.Picodata)
+        {
+            Choices = [SqlRules.Picodata, SqlRules.Postgres], Feature = ClusterFeature.Dialects,
+            Help = "Whose rules new sessions follow where the two differ: picodata or postgresql",
+        },
+        new(SqlRules.Int8Results, SystemParameterType.Bool, "false")
+        {
+            Feature = ClusterFeature.Dialects, Help = "New sessions get integer results as int8, as in release 0.1.0",
+        },
         new("sql_storage_cache_count_max", SystemParameterType.Unsigned, "50") { Min = 1, WithoutEffect = PlansOfSessions },
         new("sql_storage_cache_size_max", SystemParameterType.Unsigned, "5242880") { Min = 1, WithoutEffect = PlansOfSessions },
         new("sql_log", SystemParameterType.Bool, "false") { WithoutEffect = "statements are logged in the audit log, see AUDIT POLICY" },
@@ -148,6 +168,15 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
             SqlStates.UndefinedObject, $"unknown parameter: '{name}'",
             hint: "_pico_db_config lists the parameters of ALTER SYSTEM; `picodata run --help` lists those that are set at the start");
 
+    /// <summary>0A000 while a member does not know the parameter, or the setting of that name.</summary>
+    public static void RequireKnown(Storage.Transaction transaction, string name)
+    {
+        if (TryFind(name)?.Feature is { } feature)
+        {
+            MemberVersions.Require(transaction, feature);
+        }
+    }
+
     /// <summary>Checks a value given by a user (text of a literal, with the kind it was written as); gives it as it is stored.</summary>
     public Datum Check(Datum value)
     {
@@ -184,9 +213,11 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
 
     private void CheckRange(Datum value)
     {
-        if (Name == "read_preference" && value.AsText is not ("leader" or "replica" or "any"))
+        if (Choices is [.. var others, var last] && !Choices.Contains(value.AsText))
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"invalid value for '{Name}': expected leader, replica or any, got '{value.AsText}'");
+            throw new DbException(
+                SqlStates.InvalidParameterValue,
+                $"invalid value for '{Name}': expected {string.Join(", ", others)} or {last}, got '{value.AsText}'");
         }
 
         if (value.Kind is not (DatumKind.Int or DatumKind.Double))

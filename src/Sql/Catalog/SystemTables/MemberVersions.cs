@@ -13,9 +13,10 @@ public static class MemberVersions
     /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
     internal static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
     {
-        if (columns.Select(column => column.Type.Element ?? column.Type).FirstOrDefault(IsAdded) is { } added)
+        foreach (SqlType added in columns.Select(column => column.Type.Element ?? column.Type).Where(IsAdded).Distinct())
         {
-            Require(transaction, ClusterFeature.AddedTypes with { Name = $"a column of type {added.DisplayName}" });
+            ClusterFeature feature = added.IsOfExtension ? ClusterFeature.Extensions : ClusterFeature.AddedTypes;
+            Require(transaction, feature with { Name = $"a column of type {added.DisplayName}" });
         }
     }
 

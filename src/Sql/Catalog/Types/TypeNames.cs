@@ -14,7 +14,7 @@ public static partial class TypeNames
         ["unsigned"] = SqlType.Int8, ["real"] = SqlType.Float4, ["float"] = SqlType.Float8, ["double"] = SqlType.Float8,
         ["decimal"] = SqlType.Numeric, ["number"] = SqlType.Numeric, ["string"] = SqlType.Text, ["boolean"] = SqlType.Bool,
         ["datetime"] = SqlType.TimestampTz, ["character"] = SqlType.Bpchar, ["varbinary"] = SqlType.Bytea,
-        ["any"] = SqlType.Json, ["map"] = SqlType.Json, ["citext"] = SqlType.Text,
+        ["any"] = SqlType.Json, ["map"] = SqlType.Json,
     };
 
     private static readonly Dictionary<string, SqlType> ByName = Build();
@@ -31,12 +31,15 @@ public static partial class TypeNames
     }
 
     /// <summary>False for a name that can only be that of a table's row type.</summary>
-    internal static bool IsBuiltIn(TypeName name) => ByName.ContainsKey(name.Name.Name);
+    internal static bool IsBuiltIn(TypeName name) => IsBuiltIn(name.Name.Name);
+
+    /// <summary>Such a type is found under every schema, unless a user's type has its name.</summary>
+    internal static bool IsOfExtension(string name) => ByName.GetValueOrDefault(name) is { IsOfExtension: true };
 
     /// <summary>A built-in type with its modifier (-1 when none); 42704 for unknown names.</summary>
     public static (SqlType Type, int Modifier) Resolve(TypeName name)
     {
-        if (name.Name.Schema is { } schema && schema is not ("pg_catalog" or "public"))
+        if (name.Name.Schema is { } schema && schema is not ("pg_catalog" or "public") && !IsOfExtension(name.Name.Name))
         {
             throw Undefined(name);
         }

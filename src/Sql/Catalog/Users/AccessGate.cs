@@ -25,6 +25,7 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
         AccessClass.Schema => "schema",
         AccessClass.Database => "database",
         AccessClass.Universe => "universe",
+        AccessClass.Extension => "extension",
         _ => "table",
     };
 

@@ -15,7 +15,7 @@ internal enum AccessCommand
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
-internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Schema, Database, Universe }
+internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Schema, Database, Universe, Extension }
 
 /// <summary>What it takes.</summary>
 internal enum AccessRight
@@ -149,6 +149,8 @@ internal static class AccessRules
         new(AccessCommand.Comment, AccessClass.Schema, AccessRight.Own),
         new(AccessCommand.Drop, AccessClass.Schema, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.Schema, AccessRight.Own),
+        new(AccessCommand.Comment, AccessClass.Extension, AccessRight.Own),
+        new(AccessCommand.Drop, AccessClass.Extension, AccessRight.Own),
         new(AccessCommand.Alter, AccessClass.Database, AccessRight.Own),
         new(AccessCommand.Comment, AccessClass.Database, AccessRight.Own),
         new(AccessCommand.Drop, AccessClass.Database, AccessRight.Own),
@@ -210,6 +212,7 @@ internal static class AccessRules
         [typeof(GrantStatement)] = [AccessCommand.Grant, AccessCommand.GrantOnAll, AccessCommand.Alter],
         [typeof(DefaultPrivilegesStatement)] = [AccessCommand.Grant],
         [typeof(CreateSchemaStatement)] = [AccessCommand.Create],
+        [typeof(CreateExtensionStatement)] = [AccessCommand.Create],
         [typeof(AlterSchemaStatement)] = [AccessCommand.Alter],
         [typeof(CreateDatabaseStatement)] = [AccessCommand.CreateDatabase],
         [typeof(AlterDatabaseStatement)] = [AccessCommand.Alter],
@@ -245,7 +248,6 @@ internal static class AccessRules
         [typeof(UnlistenStatement)] = [],
 
         // there is nothing to be done
-        [typeof(BuiltInExtensionStatement)] = [],
         [typeof(ReindexStatement)] = [AccessCommand.CreateIndex],
         [typeof(DropAbsentStatement)] = [],
         [typeof(VacuumStatement)] = [],

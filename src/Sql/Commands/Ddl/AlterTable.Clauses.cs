@@ -126,12 +126,15 @@ internal sealed partial class AlterTable
     }
 
     /// <summary>Drops the indexes whose expressions, or whether they can be built at all, depend on the column's type. Gives what they were.</summary>
-    private TableIndex[] DropIndexesForType(ColumnDef column)
+    private TableIndex[] DropIndexesForType(ColumnDef column, SqlType type)
     {
+        bool isImaged = KeyImages.IsNeeded(column.Type) || KeyImages.IsNeeded(type);
         TableIndex[] indexes =
         [
-            .. table.AllIndexes.Where(
-                index => index is { IsBuilt: true, IsExclusion: false } ? index.Definition.Reads(column.Name) : index.Uses(column)),
+            .. table.AllIndexes.Where(index =>
+                !index.IsBuilt || index.IsExclusion || (isImaged && index is { IsUnique: true, IsPrimary: false })
+                    ? index.Uses(column)
+                    : index.Definition.Reads(column.Name)),
         ];
         foreach (TableIndex index in indexes)
         {

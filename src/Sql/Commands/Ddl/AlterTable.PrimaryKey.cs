@@ -33,7 +33,7 @@ internal sealed partial class AlterTable
             Reload();
         }
 
-        string index = key.Name ?? context.FreeName($"{table.Name}_pkey", []);
+        string index = key.Name ?? context.FreeName($"{table.Name}_pkey", [], table.Name);
         context.CheckFree(index);
         KeepRowsBy(index, parts);
         IndexDdl.PutOptions(context, table, 0, IndexDdl.OptionsOf(context, table.Columns, key.Clauses, canDefer: false));
@@ -89,7 +89,8 @@ internal sealed partial class AlterTable
 
         context.ReadRows(table);
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
-        context.PutIndex(table.PrimaryIndex!, context.FreeName($"{table.Name}_{CreateTable.RowIdColumn}_idx", []), table.Columns);
+        context.PutIndex(
+            table.PrimaryIndex!, context.FreeName($"{table.Name}_{CreateTable.RowIdColumn}_idx", [], table.Name), table.Columns);
         context.PutExtras(table.SpaceId, extras with { PrimaryKeyName = null, Indexes = extras.Indexes.Remove(0) });
         hasLostKey = true;
         Reload();

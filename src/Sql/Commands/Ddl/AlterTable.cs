@@ -373,7 +373,7 @@ internal sealed partial class AlterTable
 
     private ColumnDef WithSequence(ColumnDef column, SequenceOptions options)
     {
-        string sequenceName = context.FreeName(options.Name ?? $"{table.Name}_{column.Name}_seq", []);
+        string sequenceName = context.FreeName(options.Name ?? $"{table.Name}_{column.Name}_seq", [], table.Name);
         SequenceDdl.Write(context, SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options), table.SpaceId, column.Ordinal);
         return column with { DefaultText = SequenceDefaults.NextValueText(sequenceName, table.Schema) };
     }
@@ -550,7 +550,7 @@ internal sealed partial class AlterTable
         if (NarrowIntegers.Wide(type) != NarrowIntegers.Wide(old.Type) || modifier != old.TypeModifier || change.Using is not null)
         {
             CheckConversion(old, change, type);
-            dropped = DropIndexesForType(old);
+            dropped = DropIndexesForType(old, type);
             ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
             if (old.GeneratedText is not null)
             {
@@ -695,11 +695,7 @@ internal sealed partial class AlterTable
                 AddPrimaryKey(key);
                 break;
             case TableUnique unique:
-                IReadOnlyList<IndexPart> parts = CreateTable.Parts(unique.Columns, table.Columns);
-                string index = constraint.Name ?? context.FreeName($"{IndexDdl.NameOf(table.Name, table.Columns, parts, unique.Clauses)}_key", []);
-                uint id = IndexDdl.Add(context, table, index, true, parts, unique.Clauses);
-                TableExtras extras = context.State.ExtrasOf(table.SpaceId);
-                context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints, id] });
+                IndexDdl.AddConstraint(context, table, unique);
                 break;
             case TableExclusion exclusion:
                 ExclusionDdl.Add(context, table, exclusion);
@@ -719,10 +715,10 @@ internal sealed partial class AlterTable
     private void AddCheck(TableCheck check)
     {
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
-        string constraint = check.Name ?? $"{table.Name}_check";
+        string constraint = check.Name ?? GeneratedNames.Fit(context, table.Name, $"{table.Name}_check");
         for (int i = 1; extras.Checks.Any(other => other.Name == constraint); i++)
         {
-            constraint = $"{table.Name}_check{i}";
+            constraint = GeneratedNames.Fit(context, table.Name, $"{table.Name}_check{i}");
         }
 
         string text = context.Keep(check.Text);

@@ -19,11 +19,6 @@ internal static class ColumnTypes
             return (declared, modifier);
         }
 
-        if (written.Name.Name == "citext")
-        {
-            context.Notice(SqlStates.SuccessfulCompletion, "citext is treated as text here: comparisons are case-sensitive");
-        }
-
         bool isKept = context.MembersKnow(ClusterFeature.DeclaredTypes) && (NarrowIntegers.IsNarrow(declared) || context.State.Config.Bool("sql_strict_column_types"));
         return isKept ? (declared, modifier) : (TypeNames.ResolveWide(written), TypeNames.ColumnModifier(written));
     }

@@ -23,6 +23,10 @@ internal sealed class CreateTable
     private readonly List<(SequenceDef Sequence, int Ordinal)> sequences = [];
     private readonly List<(int Ordinal, DefaultConstraint Default)> defaults = [];
     private readonly List<TableForeignKey> foreignKeys = [];
+
+    /// <summary>They need hidden fields, so they are added to the finished table.</summary>
+    private readonly List<TableUnique> imagedKeys = [];
+
     private IReadOnlyList<IndexPart>? key;
     private string? keyName;
     private KeyClauses? keyClauses;
@@ -194,7 +198,7 @@ internal sealed class CreateTable
 
     private ColumnDef WithSequence(ColumnDef column, SequenceOptions options)
     {
-        string sequenceName = context.FreeName(options.Name ?? $"{name}_{column.Name}_seq", taken);
+        string sequenceName = context.FreeName(options.Name ?? $"{name}_{column.Name}_seq", taken, name);
         SequenceDef sequence = SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options);
         sequences.Add((sequence, column.Ordinal));
         return column with { DefaultText = SequenceDefaults.NextValueText(sequenceName, context.Schema.Name) };
@@ -228,7 +232,8 @@ internal sealed class CreateTable
                     SetKey([new IndexPart(ordinal, primary.IsDescending)], constraint.Name, primary.Clauses, constraint.Position);
                     break;
                 case UniqueConstraint unique:
-                    uniques.Add((constraint.Name, [new IndexPart(ordinal, false)], unique.Clauses));
+                    IndexItem item = new(definition.Name, null, false, NullsOrder.Default);
+                    AddConstraint(new TableUnique([item], unique.Clauses) { Name = constraint.Name });
                     break;
                 case CheckConstraint check:
                     AddCheck(constraint.Name, check.Text, definition.Name);
@@ -246,6 +251,9 @@ internal sealed class CreateTable
         {
             case TablePrimaryKey primary:
                 SetKey(KeyParts(primary.Columns), constraint.Name, primary.Clauses, constraint.Position);
+                break;
+            case TableUnique unique when IndexDefinitions.NeedsImages(unique.Columns, columns):
+                imagedKeys.Add(unique);
                 break;
             case TableUnique unique:
                 uniques.Add((constraint.Name, Parts(unique.Columns, columns), unique.Clauses));
@@ -294,10 +302,11 @@ internal sealed class CreateTable
 
     private void AddCheck(string? constraintName, string text, string? column)
     {
-        string free = constraintName ?? (column is null ? $"{name}_check" : $"{name}_{column}_check");
+        string stem = column is null ? $"{name}_check" : $"{name}_{column}_check";
+        string free = constraintName ?? GeneratedNames.Fit(context, name, stem);
         for (int i = 1; checks.Exists(check => check.Name == free); i++)
         {
-            free = constraintName is null ? $"{name}{(column is null ? "" : "_" + column)}_check{i}"
+            free = constraintName is null ? GeneratedNames.Fit(context, name, $"{stem}{i}")
                 : throw new DbException(SqlStates.DuplicateObject, $"check constraint \"{constraintName}\" already exists");
         }
 
@@ -354,7 +363,7 @@ internal sealed class CreateTable
         Distribution distribution = DistributionOf();
         MemberVersions.RequireTypes(context.Transaction, columns);
         context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), isUnlogged, columns));
-        string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{RowIdColumn}_idx", taken);
+        string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{RowIdColumn}_idx", taken, name);
         context.PutPicoTable(id, name, distribution, columns, context.User.Id, isUnlogged);
         context.PutIndex(id, 0, indexName, true, key, columns);
         uint next = 1;
@@ -362,7 +371,7 @@ internal sealed class CreateTable
         var indexes = TableExtras.None.Indexes.Add(0, IndexDdl.OptionsOf(context, columns, keyClauses, canDefer: false));
         foreach ((string? constraintName, IReadOnlyList<IndexPart> parts, KeyClauses? clauses) in uniques)
         {
-            string unique = context.FreeName(constraintName ?? $"{IndexDdl.NameOf(name, columns, parts, clauses)}_key", taken);
+            string unique = context.FreeName(constraintName ?? $"{IndexDdl.NameOf(name, columns, parts, clauses)}_key", taken, name);
             IndexOptions options = IndexDdl.OptionsOf(context, columns, clauses, canDefer: tier is null || tier.Name == context.HomeTier);
             constraints.Add(next);
             indexes = indexes.Add(next, options);
@@ -376,6 +385,12 @@ internal sealed class CreateTable
 
         context.PutExtras(id, new TableExtras { PrimaryKeyName = hasKey ? indexName : null, Checks = checks, UniqueConstraints = constraints, Indexes = indexes, IsEmptiedAtCommit = statement.OnCommit == "delete rows" });
         Validate();
+        foreach (TableUnique unique in imagedKeys)
+        {
+            context.Reload();
+            IndexDdl.AddConstraint(context, context.Catalog.FindTableBySpace(id)!, unique);
+        }
+
         ExclusionDdl.AddToNew(context, id, statement);
         if (tier is not null && tier.Name != context.HomeTier)
         {

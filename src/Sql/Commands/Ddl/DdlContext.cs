@@ -250,12 +250,13 @@ internal sealed partial class DdlContext
         Catalog.HasRelation(Schema.Oid, name) || Catalog.RelationIn(CatalogOids.PgCatalog, Catalog.Namespaces.StoredName(Schema, name)) is TableDef;
 
     /// <summary>The name, or the name with the first number that makes it free.</summary>
-    public string FreeName(string name, ICollection<string> alsoTaken)
+    /// <param name="table">The name of the table that it may be generated from.</param>
+    public string FreeName(string name, ICollection<string> alsoTaken, string table)
     {
-        string free = name;
+        string free = GeneratedNames.Fit(this, table, name);
         for (int i = 1; IsTaken(free) || alsoTaken.Contains(free); i++)
         {
-            free = name + i.ToString(System.Globalization.CultureInfo.InvariantCulture);
+            free = GeneratedNames.Fit(this, table, name + i.ToString(System.Globalization.CultureInfo.InvariantCulture));
         }
 
         alsoTaken.Add(free);

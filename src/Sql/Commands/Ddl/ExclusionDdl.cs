@@ -36,7 +36,7 @@ internal static class ExclusionDdl
         RequireOwnRows(table, table.PartitionKey is not null);
         IndexDefinition definition = ExclusionRules.DefinitionOf(context, table, written);
         string name = written.Name
-            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, written.Clauses)}_excl", []);
+            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, written.Clauses)}_excl", [], table.Name);
         Add(context, table, name, definition, written.Clauses, mayChangeTier);
     }
 

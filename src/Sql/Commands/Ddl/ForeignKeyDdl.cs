@@ -189,10 +189,10 @@ internal static class ForeignKeyDdl
 
     private static string NameOf(DdlContext context, TableDef child, IEnumerable<string> columns)
     {
-        string stem = $"{child.Name}_{string.Join('_', columns)}_fkey", name = stem;
+        string stem = $"{child.Name}_{string.Join('_', columns)}_fkey", name = GeneratedNames.Fit(context, child.Name, stem);
         for (int i = 1; context.Catalog.Relations.OfType<TableDef>().Any(table => table.Schema == child.Schema && ClientView.HasConstraint(table, name)); i++)
         {
-            name = $"{stem}{i}";
+            name = GeneratedNames.Fit(context, child.Name, $"{stem}{i}");
         }
 
         return name;

@@ -36,7 +36,7 @@ internal static class IndexDdl
         StorageParameters.CheckIndex(statement.Storage);
         IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
         string name = statement.Name
-            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
+            ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", [], table.Name);
         if (context.IsTaken(name) && statement.IfNotExists)
         {
             context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
@@ -99,9 +99,9 @@ internal static class IndexDdl
     public static KeyClauses ClausesOf(TableDef table, TableIndex index) =>
         new([.. index.Options.Include.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))], index.Storage.NullsAreEqual, index.Options.Deferral);
 
-    /// <summary>The parts of an index as a statement names them.</summary>
+    /// <summary>The keys of an index without expressions, as a statement names them.</summary>
     public static IndexItem[] ItemsOf(TableDef table, TableIndex index) =>
-        [.. index.Parts.Select(part => new IndexItem(table.Columns[part.Ordinal].Name, null, part.Descending, NullsOrder.Default))];
+        [.. index.Keys.Select(key => new IndexItem(table.Columns[key.Ordinal].Name, null, key.Descending, NullsOrder.Default))];
 
     /// <summary>Writes the options of an index, and loads the catalog anew.</summary>
     public static void PutOptions(DdlContext context, TableDef table, uint id, IndexOptions options)
@@ -145,6 +145,25 @@ internal static class IndexDdl
             KeyFields.Refill(context, table, index);
             ExclusionDdl.CheckRows(context, table.SpaceId, index.Storage.Id);
         }
+    }
+
+    /// <summary>Adds a UNIQUE constraint to a table that exists.</summary>
+    public static void AddConstraint(DdlContext context, TableDef table, TableUnique unique)
+    {
+        IndexKey[] keys =
+            [.. unique.Columns.Select(item => new IndexKey(CreateTable.KeyColumn(item, table.Columns), null, item.IsDescending))];
+        IndexPart[] parts = [.. keys.Select(key => new IndexPart(key.Ordinal, key.Descending))];
+        string name = unique.Name ?? context.FreeName($"{NameOf(table.Name, table.Columns, parts, unique.Clauses)}_key", [], table.Name);
+        var definition = new IndexDefinition(IndexDefinition.Btree, keys, null);
+        MarkConstraint(context, table, IndexDefinitions.Add(context, table, name, isUnique: true, definition, unique.Clauses));
+    }
+
+    /// <summary>Records that an index stands for a UNIQUE constraint, and loads the catalog anew.</summary>
+    public static void MarkConstraint(DdlContext context, TableDef table, uint id)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints, id] });
+        context.Reload();
     }
 
     /// <summary>Makes the index; gives its id.</summary>

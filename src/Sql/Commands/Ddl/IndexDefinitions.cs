@@ -16,7 +16,7 @@ internal static class IndexDefinitions
         string method = MethodOf(statement);
         BoundRange range = Binder.TableSource(table).Range;
         string? predicate = statement.Where is null ? null : TextOf(context, table, statement.Where, statement.WhereText!, isPredicate: true);
-        return new IndexDefinition(method, [.. statement.Items.Select(Key)], predicate);
+        return WithImages(context, table, new IndexDefinition(method, [.. statement.Items.Select(Key)], predicate), statement.IsUnique);
 
         IndexKey Key(IndexItem item)
         {
@@ -50,6 +50,7 @@ internal static class IndexDefinitions
             return ExclusionDdl.Add(context, table, name, definition, clauses);
         }
 
+        definition = WithImages(context, table, definition, isUnique);
         IndexExpressions expressions = IndexExpressions.Bind(context.Catalog, table, definition);
         string? obstacle = Obstacle(table, definition, expressions);
         if (obstacle is not null && !isUnique)
@@ -57,7 +58,8 @@ internal static class IndexDefinitions
             return AddUnbuilt(context, table, definition with { UnbuiltName = name }, clauses);
         }
 
-        IndexItem[] columns = [.. definition.Keys.Where(key => key.Text is null).Select(key => new IndexItem(table.Columns[key.Ordinal].Name, null, key.Descending, NullsOrder.Default))];
+        IndexItem[] columns = [.. definition.Keys.Where(key => !key.HasField)
+            .Select(key => new IndexItem(table.Columns[key.Ordinal].Name, null, key.Descending, NullsOrder.Default))];
         IReadOnlyList<IndexPart> parts = CreateTable.Parts(columns, table.Columns);
         if (!definition.IsComputed)
         {
@@ -88,6 +90,11 @@ internal static class IndexDefinitions
             IndexDefinition definition = index.Definition with { UnbuiltName = null };
             uint id = Add(context, table, index.Name, index.IsUnique, definition, IndexDdl.ClausesOf(table, index));
             context.Reload();
+            if (index is { IsConstraint: true, IsExclusion: false })
+            {
+                IndexDdl.MarkConstraint(context, table, id);
+            }
+
             IndexOptions options = context.State.ExtrasOf(table.SpaceId).Indexes.GetValueOrDefault(id, IndexOptions.None);
             IndexDdl.PutOptions(
                 context, table, id, options with { Comment = index.Options.Comment, ConstraintComment = index.Options.ConstraintComment });
@@ -111,6 +118,29 @@ internal static class IndexDefinitions
                 IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { Definition = changed });
             }
         }
+    }
+
+    /// <summary>True when a column of a UNIQUE constraint needs an image, so that its index is a computed one.</summary>
+    public static bool NeedsImages(IReadOnlyList<IndexItem> items, IReadOnlyList<ColumnDef> columns) =>
+        items.Any(item => KeyImages.IsNeeded(columns[CreateTable.KeyColumn(item, columns)].Type));
+
+    /// <summary>Decides anew which keys get <see cref="KeyImages"/>.</summary>
+    private static IndexDefinition WithImages(DdlContext context, TableDef table, IndexDefinition definition, bool isUnique)
+    {
+        if (!isUnique)
+        {
+            return definition;
+        }
+
+        definition = definition with { Keys = [.. definition.Keys.Select(key => key with { IsImaged = false })] };
+        IReadOnlyList<BoundExpression> values = IndexExpressions.Bind(context.Catalog, table, definition).Keys;
+        IndexKey[] keys = [.. definition.Keys.Zip(values, (key, value) => key with { IsImaged = KeyImages.IsNeeded(value.Type) })];
+        if (Array.Exists(keys, key => key.IsImaged))
+        {
+            MemberVersions.Require(context.Transaction, ClusterFeature.KeyImages);
+        }
+
+        return definition with { Keys = keys };
     }
 
     private static string MethodOf(CreateIndexStatement statement) => statement.Method switch

@@ -59,7 +59,7 @@ internal static class KeyFields
             columns.Where(column => usesSpare && column.IsKeyField && IndexOver(table, column.Ordinal) is null));
         List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
         parts.AddRange(definition.Keys.Select((key, i) =>
-            new IndexPart(key.Text is null ? key.Ordinal : Take(expressions.Keys[i].Type), key.Descending)));
+            new IndexPart(key.HasField ? Take(expressions.Keys[i].Type) : key.Ordinal, key.Descending)));
         return (columns, parts);
 
         int Take(SqlType type)

@@ -75,9 +75,10 @@ internal sealed class TableCommands(
         bool isOwnTransaction = !transaction.IsInAnyBlock && transaction.Isolation == IsolationLevel.ReadCommitted;
         using var build = new ConcurrentIndex(create, isOwnTransaction, database);
         string tag = await ddl.RunAsync(create, "CREATE INDEX", build.Create).ConfigureAwait(false);
-        if (build.NeedsValidation)
+        if (build.Invalid is { } invalid)
         {
             await runner.WaitAsync(end.CommitAsync());
+            await new KeyBackfill(invalid, transaction, runner, end, evaluation).RunAsync().ConfigureAwait(false);
             await ddl.RunAsync(create, tag, build.Validate).ConfigureAwait(false);
         }
 

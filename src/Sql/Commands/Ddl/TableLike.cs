@@ -41,7 +41,8 @@ internal static class TableLike
             IndexKey[] keys = [.. index.Keys.Select(key => key.Text is null ? key with { Ordinal = table.FindColumn(source.Columns[key.Ordinal].Name) } : key)];
             IndexDefinition definition = index.Definition with { Keys = keys, UnbuiltName = null };
             KeyClauses clauses = IndexDdl.ClausesOf(source, index);
-            IndexDefinitions.Add(context, table, context.FreeName($"{IndexDefinitions.NameOf(name, table, definition, clauses)}_idx", []), index.IsUnique, definition, clauses);
+            string indexName = context.FreeName($"{IndexDefinitions.NameOf(name, table, definition, clauses)}_idx", [], name);
+            IndexDefinitions.Add(context, table, indexName, index.IsUnique, definition, clauses);
         }
 
         if (like.Including.Contains("comments"))

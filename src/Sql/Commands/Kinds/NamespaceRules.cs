@@ -68,7 +68,23 @@ internal sealed class SchemaKindRules : KindRules<SchemaDef>
         uint owner = target.Rights.Owner(past.Owner);
         SchemaDef schema = past with { Oid = one.Oid, Name = one.Name, Owner = owner, Database = target.Places.Database };
         string? placed = target.Context.Catalog.FindSchema(one.Oid)?.Replicaset;
-        target.Context.PutSchema(schema with { Replicaset = target.Rights.Placement(one, placed, past.Replicaset) });
+        target.Context.PutSchema(schema with
+        {
+            Replicaset = target.Rights.Placement(one, placed, past.Replicaset),
+            Extensions = Extensions(target, one.Oid, past),
+        });
+    }
+
+    /// <summary>A database has each extension once. One that it has now stays where it is.</summary>
+    private static CreatedExtension[] Extensions(RestoreOutput target, uint oid, SchemaDef past)
+    {
+        CatalogSnapshot present = target.Context.Catalog.OfTextsIn(target.Places.Database);
+        return
+        [
+            .. present.FindSchema(oid)?.Extensions ?? [],
+            .. past.Extensions.Where(extension => present.SchemaOfExtension(extension.Name) is null)
+                .Select(extension => extension with { Owner = target.Rights.Owner(extension.Owner) }),
+        ];
     }
 
     protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>

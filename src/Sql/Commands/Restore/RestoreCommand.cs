@@ -156,7 +156,7 @@ internal sealed class RestoreCommand(
     {
         while (true)
         {
-            ExecutionContext context = await runner.BeginOnTableAsync(() => FindTable(statement), TableLockMode.Write);
+            ExecutionContext context = await runner.BeginOnTableAsync(() => FindTable(statement), TableLockMode.Write, reads: false);
             TableDef table = FindTable(statement);
             WriteResult result = batches.Insert(table, context);
             if (result.Outcome == WriteOutcome.Done)
@@ -181,7 +181,7 @@ internal sealed class RestoreCommand(
 
     private async ValueTask<RestoreLine[]> SumAsync(RestoreStatement statement)
     {
-        ExecutionContext context = await runner.BeginOnTableAsync(() => FindTable(statement), TableLockMode.Shared);
+        ExecutionContext context = await runner.BeginOnTableAsync(() => FindTable(statement), TableLockMode.Shared, reads: true);
         TableDef table = FindTable(statement);
         RowSum sum = default;
         using (IndexCursor cursor = context.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false))

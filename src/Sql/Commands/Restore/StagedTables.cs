@@ -21,7 +21,7 @@ internal static class StagedTables
             context.Evaluation.ThrowIfCancelled();
             string name = WaitingTables.Prefix + (table.PartitionLink is null ? wish.To.Table ?? table.Name : table.Name);
             context.SchemaForNew(new ObjectName([name]), CatalogKind.Table, isTemporary: true);
-            staged[table.SpaceId] = Create(context, table, context.FreeName(name, names));
+            staged[table.SpaceId] = Create(context, table, context.FreeName(name, names, name));
         }
 
         context.Reload();

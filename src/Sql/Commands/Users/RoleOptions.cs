@@ -69,6 +69,7 @@ internal static class RoleOptions
         }
         else
         {
+            SystemParameter.RequireKnown(context.Transaction, name);
             settings[name] = KeptValue(name, value, "a user", context.ActorId);
         }
 

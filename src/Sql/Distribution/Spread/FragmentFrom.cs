@@ -32,6 +32,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         StackGuard.Check();
         return node switch
         {
+            IndexScanNode { Range.MovesNulls: true } => null,
             TableScanNode scan => IsSpread(scan.Table) && Scan(scan) is { Rest.Count: 0 } rows ? rows : null,
             PartitionScanNode partitions => PartitionUnion.Of(partitions, text, Of),
             MaterialiseNode kept => Of(kept.Input),

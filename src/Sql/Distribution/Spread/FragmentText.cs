@@ -183,6 +183,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
     {
         switch (expression)
         {
+            case BoundCall { Operator: { } sign, Arguments: [var left, var right] } call when NarrowArithmetic.IsChecked(call):
+                return WriteChecked(text.Append('('), left) && WriteChecked(text.Append($" {sign} "), right) && text.Append(')').Length > 0;
             case BoundCall { Operator: { } sign, Arguments.Count: 2 } call
                 when call.Function.Volatility == Volatility.Immutable || TrigramFunctions.IsTest(sign):
                 return WriteAll(text, "(", $" {sign} ", ")", [.. call.Arguments]);
@@ -208,6 +210,11 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
                 return false;
         }
     }
+
+    /// <summary>An operand of arithmetic that checks its range. A fragment checks it only if all operands are cast.</summary>
+    private bool WriteChecked(StringBuilder text, BoundExpression operand) => operand is BoundCall call && NarrowArithmetic.IsChecked(call)
+        ? Write(operand, text)
+        : WriteAll(text, "CAST(", "", $" AS {operand.Type.Name})", operand);
 
     /// <summary>Only aggregates that depend on no setting of the session.</summary>
     private bool WriteAggregate(BoundAggregate call, StringBuilder text)

@@ -85,7 +85,10 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         _ when !KnowTypes => null,
         _ when tried is not null => ExchangingQuery(node, tried),
-        FullScanNode or IndexScanNode => node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId) ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers) : null,
+        FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
+            node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
+                ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers)
+                : null,
         _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows) : null,
     };
 

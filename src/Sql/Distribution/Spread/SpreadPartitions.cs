@@ -21,7 +21,8 @@ internal sealed class SpreadPartitions
         ProjectNode? project = node is AggregateNode ? null : node.Children[0] as ProjectNode;
         return (project?.Input ?? node.Children[0]) is PartitionScanNode partitions
             && partitions.Holders.Any(holder => isSpread(holder.Table.SpaceId))
-            && partitions.Inputs.All(input => input is FullScanNode or IndexScanNode && ((TableScanNode)input).Table.Spread is not null)
+            && partitions.Inputs.All(input => input is FullScanNode or IndexScanNode { Range.MovesNulls: false }
+                && ((TableScanNode)input).Table.Spread is not null)
                 ? new SpreadPartitions(node, project, partitions)
                 : null;
     }

@@ -19,7 +19,7 @@ internal sealed class PartitionBatches(BatchInput table, Queue<(IndexCursor? Cur
         return node.Conditions is not null && scans.Length == node.Inputs.Count && Array.TrueForAll(scans, IsLikeFirst) ? scans : null;
 
         bool IsLikeFirst(TableScanNode scan) =>
-            scan is { Lookup: null } and (FullScanNode or IndexScanNode { Range: { In: null, InArray: null } })
+            scan is { Lookup: null } and (FullScanNode or IndexScanNode { Range.IsContiguous: true })
             && scan.Ordinals.SequenceEqual(scans[0].Ordinals)
             && scan.Ordinals.All(ordinal => AreStoredAlike(scan.Table.Columns[ordinal], scans[0].Table.Columns[ordinal]));
     }

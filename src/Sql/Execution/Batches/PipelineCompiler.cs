@@ -91,7 +91,7 @@ internal sealed class PipelineCompiler(
     {
         TableScanNode { Lookup: not null } => null,
         FullScanNode { Table.PrimaryIndex: not null } scan => Scan(scan, context => context.OpenCursor(scan.Table.SpaceId, 0, KeyRange.All, false)),
-        IndexScanNode { Range: { In: null, InArray: null } } scan => IndexScan(scan),
+        IndexScanNode { Range.IsContiguous: true } scan => IndexScan(scan),
         PartitionScanNode scan when PartitionBatches.ScansOf(scan) is { } scans => PartitionScan(scan, scans),
         FilterNode filter => Filtered(Input(filter.Input), filter.Condition, filter),
         ProjectNode project => Project(project),

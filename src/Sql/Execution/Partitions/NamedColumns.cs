@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
 
@@ -13,12 +14,20 @@ internal sealed class NamedColumns
     /// <summary>The routed table's ordinal of the row id; -1 when it has none, or the store's key cannot give one.</summary>
     private readonly int rowId;
 
+    /// <summary>Gives the routed table's last column, where <c>ctid</c> needs it.</summary>
+    private readonly Func<Datum[], Datum>? rowKeyOf;
+
     public NamedColumns(TableDef named, Partition leaf)
     {
         (Named, holder) = (named, leaf.Holder);
         inStore = [.. named.Columns.Select(column => column.IsHidden ? -1 : named.Partition!.OrdinalIn(holder, column.Ordinal))];
-        int key = named.PrimaryIndex!.Parts[0].Ordinal;
-        rowId = named.Columns[key].IsHidden && RowKeys.IdOrdinal(holder) >= 0 ? key : -1;
+        rowId = RowKeys.IdOrdinal(holder.Table) >= 0 ? RowKeys.IdOrdinal(named) : -1;
+        if (RowKeys.LacksRowIds(named))
+        {
+            TableIndex primary = holder.Table.PrimaryIndex!;
+            ColumnCodec[] codecs = TableCodecs.OfKey(holder.Table, primary);
+            rowKeyOf = row => RowKeys.Of(leaf.Table.Oid, codecs, [.. primary.Parts.Select(part => row[part.Ordinal])]);
+        }
     }
 
     /// <summary>The routed table.</summary>
@@ -46,9 +55,14 @@ internal sealed class NamedColumns
             }
         }
 
-        if (rowId >= 0 && row[RowKeys.IdOrdinal(holder)] is var key && RowKeys.FitsId(key))
+        if (rowId >= 0 && row[RowKeys.IdOrdinal(holder.Table)] is var key && RowKeys.FitsId(key))
         {
             named[rowId] = RowKeys.IdOf(holder, key);
+        }
+
+        if (rowKeyOf is not null)
+        {
+            named[inStore.Length - 1] = rowKeyOf(row);
         }
 
         row.AsSpan(^rest).CopyTo(named.AsSpan(^rest));

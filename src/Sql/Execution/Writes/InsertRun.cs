@@ -260,7 +260,7 @@ internal sealed class InsertRun : InsertingRun
         {
             AffectedRows++;
             (touched ??= new FoundKeys(true)).Add(takenKey);
-            Return(changed);
+            Return(changed, isConflict: true);
         }
 
         return null;

@@ -30,7 +30,7 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
     public void ReturnInto(WriteRun whole) => Returned = whole.Returned;
 
     /// <summary>Keeps a row of RETURNING, computed over a row.</summary>
-    protected void Return(Datum[] over)
+    protected void Return(Datum[] over, bool isConflict = false)
     {
         if (Returned is null)
         {
@@ -40,6 +40,8 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
         var row = new Datum[returning.Length];
         for (int i = 0; i < row.Length; i++)
         {
+            // A function in an earlier column may have run another statement.
+            Context.Evaluation.IsReturningConflict = isConflict;
             row[i] = returning[i].Evaluate(over, Context);
         }
 

@@ -162,7 +162,7 @@ internal sealed class WriteTarget
     {
         if (narrow[ordinal] is { } type && !NarrowIntegers.Fits(value, type))
         {
-            context.NoteOutgrown(Table, ordinal);
+            context.NoteOutgrown(Table, ordinal, type);
         }
     }
 
@@ -336,9 +336,12 @@ internal sealed class WriteTarget
         TableIndex index = IndexOf(storageIndex);
         (TableDef named, TableIndex shown) = Bound?.OwnIndex(index) ?? (Table, index);
         string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : PrintedIndexText.For(named, shown, context.Evaluation, isPretty: true).Column(i)));
-        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => ShownValues.Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
+        IEnumerable<int> fields = index.Keys.Select((key, i) => key.Text is null ? key.Ordinal : index.PartOf(i).Ordinal);
+        string values = string.Join(", ", fields.TakeLast(shown.Keys.Count)
+            .Select(field => ShownValues.Text(row[field], Table.Columns[field].Type, context)));
         IEnumerable<int> ordinals = index.Keys.TakeLast(shown.Keys.Count).Select(key => key.Text is null ? key.Ordinal : -1);
-        bool isShown = !hidesValues && ShownValues.AreReadable(Named, Bound?.Columns is { } map ? ordinals.Select(map.InNamed) : ordinals, context);
+        bool isShown = !hidesValues && !index.Keys.Any(key => key is { IsImaged: true, Text: not null })
+            && ShownValues.AreReadable(Named, Bound?.Columns is { } map ? ordinals.Select(map.InNamed) : ordinals, context);
         return new DbException(
             SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{shown.Name}\"", !isShown ? null : $"Key ({columns})=({values}) already exists.")
         {

@@ -22,7 +22,7 @@ internal static class BuiltInOperators
         PathFunctions.AddOperators(builder);
         RangeFunctions.AddOperators(builder, byName: false);
         JsonOperators.Add(builder);
-        TrigramFunctions.AddOperators(builder);
+        ExtensionFunctions.AddOperators(builder);
         return builder.Functions;
     }
 
@@ -33,6 +33,7 @@ internal static class BuiltInOperators
         NumberOperators.AddPrefix(builder);
         BitFunctions.AddPrefix(builder);
         InetFunctions.AddPrefix(builder);
+        ExtensionFunctions.AddPrefix(builder);
         return builder.Functions;
     }
 }

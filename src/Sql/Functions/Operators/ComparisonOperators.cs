@@ -31,6 +31,8 @@ internal static class ComparisonOperators
             AddAll(builder, type, type);
         }
 
+        builder.Binary("=", SqlType.Xid, SqlType.Int4, SqlType.Bool, (a, b) => Datum.Bool(a.AsInt == (uint)b.AsInt));
+        builder.Binary("<>", SqlType.Xid, SqlType.Int4, SqlType.Bool, (a, b) => Datum.Bool(a.AsInt != (uint)b.AsInt));
         AddAll(builder, SqlType.NameType, SqlType.NameType);
         AddAll(builder, SqlType.NameType, SqlType.Text);
         AddAll(builder, SqlType.Text, SqlType.NameType);

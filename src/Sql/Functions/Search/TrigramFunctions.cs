@@ -20,9 +20,6 @@ internal static class TrigramFunctions
     /// <summary>
     /// True for the names of these functions. A user's function with such a name comes first, as it did before they existed.
     /// </summary>
-    public static bool HasName(string name) =>
-        name is "show_trgm" or "show_limit" or "set_limit" || Array.Exists(Measures, measure => measure.Name == name);
-
     /// <summary>True for the operators that compare with a threshold. They depend on nothing else of the session.</summary>
     public static bool IsTest(string sign) => sign is "%" or "<%" or "%>" or "<<%" or "%>>";
 

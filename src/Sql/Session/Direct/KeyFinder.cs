@@ -53,7 +53,8 @@ public sealed class KeyFinder
     public async ValueTask<HomeReason?> AddAsync(DirectText text, string? name)
     {
         // The session would take the text of an unnamed statement for one in standard form.
-        if (changesPath || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings))
+        if (changesPath || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings)
+            || (core.Evaluation.Types.Rules.ArePostgres && !ReferenceEquals(PostgresText.ToStandard(text.Sql), text.Sql)))
         {
             return HomeReason.Command;
         }

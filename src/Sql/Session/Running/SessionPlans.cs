@@ -12,11 +12,11 @@ namespace Picodata.Sql;
 /// <summary>Finds or makes the plans of a session's statements. A plan is used only with the catalog that it was made with.</summary>
 internal sealed class SessionPlans(
     SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, SessionWork work,
-    SqlStripe counts, StatementRights rights, SpreadStatements spread) : IStatementPlans
+    SqlStripe counts, StatementRights rights, SpreadStatements spread, PendingNotices notices) : IStatementPlans
 {
     private readonly StatementNormalizer normalizer = new();
     private PlanCache cache = null!;
-    private (LiteralSettings Literals, DateStyle Style) plansOfSettings;
+    private (LiteralSettings Literals, DateStyle Style, SqlRules Rules) plansOfSettings;
     private SearchPath? plansOfPath;
 
     /// <summary>The shared cache for the session's current settings and search path.</summary>
@@ -27,15 +27,15 @@ internal sealed class SessionPlans(
             SearchPath path = transaction.Catalog.Catalog.Path;
             TypeContext types = settings.Types;
             if (!ReferenceEquals(plansOfPath, path) || !plansOfSettings.Literals.AreThoseOf(types)
-                || plansOfSettings.Style != types.DateStyle)
+                || plansOfSettings.Style != types.DateStyle || plansOfSettings.Rules != types.Rules)
             {
                 // Other sessions cannot use plans for a path with this session's temporary schema.
-                (plansOfSettings, plansOfPath) = ((LiteralSettings.Of(types), types.DateStyle), path);
+                (plansOfSettings, plansOfPath) = ((LiteralSettings.Of(types), types.DateStyle, types.Rules), path);
                 cache = path.Temporary is not null
                     ? engine.Plans.NewPrivate()
                     : engine.Plans.For(
                         $"{types.TimeZone.Name}|{types.DateOrder}|{types.DateStyle}|{types.IntervalStyle}|"
-                            + $"{transaction.IsDirect}|{path.Key}");
+                            + $"{types.Rules}|{transaction.IsDirect}|{path.Key}");
             }
 
             return cache;
@@ -53,7 +53,8 @@ internal sealed class SessionPlans(
     {
         StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(spread.RowsOf))
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(spread.RowsOf)
+            && kept.Rules == settings.Types.Rules)
         {
             return kept;
         }
@@ -102,11 +103,12 @@ internal sealed class SessionPlans(
         return types;
     }
 
-    /// <summary>Rewrites backslash escapes into standard strings. Returns the same object if there are none.</summary>
+    /// <summary>Rewrites what the session's settings give another meaning. Returns the same object if there is nothing.</summary>
     public string InStandardForm(string sql)
     {
         work.IsParsing = true;
         string standard = BackslashStrings.AreIn(sql, evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
+        standard = settings.Types.Rules.ArePostgres ? PostgresText.ToStandard(standard, TellCut) : standard;
         work.IsParsing = false;
         return standard;
     }
@@ -189,13 +191,13 @@ internal sealed class SessionPlans(
     private CachedPlan MakePlanWithLiteralsOf(CachedPlan old, PlannedStatement planned, CatalogState catalog) =>
         old.Literals.Within(settings.Types, () => MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog));
 
-    /// <summary>A plan whose open parameters take 64 bits wherever an integer is wanted.</summary>
+    /// <summary>A plan whose open parameters take 64 bits wherever an integer is wanted, under Picodata's rules.</summary>
     private CachedPlan MakePlanWithWideParameters(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog)
     {
         CachedPlan plan = MakePlan(statement, declared, catalog);
         try
         {
-            return plan.Bound.WideParameterTypes is { } wide ? MakePlan(statement, wide, catalog) : plan;
+            return plan is { Rules.ArePostgres: false, Bound.WideParameterTypes: { } wide } ? MakePlan(statement, wide, catalog) : plan;
         }
         catch (DbException error) when (error.SqlState == SqlStates.UndefinedFunction)
         {
@@ -203,6 +205,13 @@ internal sealed class SessionPlans(
             return plan;
         }
     }
+
+    private void TellCut(string name, string left) =>
+        notices.Add(NoticeSeverity.Notice, SqlStates.NameTooLong, $"identifier \"{name}\" will be truncated to \"{left}\"");
+
+    /// <summary>Columns of the catalogs keep their types, because drivers rely on them.</summary>
+    private static ResultColumn[]? AsInt8(IReadOnlyList<ResultColumn>? columns) => columns?.Select(column =>
+        column.TableOid is 0 or >= CatalogOids.FirstUser ? column with { Type = NarrowIntegers.Wide(column.Type) } : column).ToArray();
 
     private static bool OnlyInserts(RelationAccess access) =>
         access.Changes.Count > 0 && access.Changes.TrueForAll(change => change.Command == AccessCommand.Insert);
@@ -268,7 +277,8 @@ internal sealed class SessionPlans(
             IsOfMoment = isOfMoment,
             IsPersonal = binder.Uses.IsPersonal,
             Guarded = binder.Uses.Guarded,
-            Columns = bound.ResultColumns,
+            Rules = settings.Types.Rules,
+            Columns = settings.Types.Rules.HasInt8Results && variables is null ? AsInt8(bound.ResultColumns) : bound.ResultColumns,
             ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>()
                 .FirstOrDefault(table => table.IsSystem && StatementRights.IsOpenToAdministrators(table)),
             IsBrief = !callsRoutines && BriefPlans.IsBrief(root),

@@ -222,6 +222,17 @@ internal sealed class PreparedStatements(
             return;
         }
 
+        if (planned.Statement is ExplainStatement { ParameterCount: > 0 } explain && StatementKinds.IsData(explain.Target))
+        {
+            CommandTable.Describe(commands.Value, prepared);
+            if (settings.Types.Rules.ArePostgres)
+            {
+                prepared.ParameterTypes = plans.PlanOf(new PlannedStatement(explain.Target, planned.Declared, null)).ParameterTypes;
+            }
+
+            return;
+        }
+
         if (StatementKinds.IsData(planned.Statement))
         {
             CachedPlan plan = plans.PlanOf(planned);

@@ -88,7 +88,7 @@ internal sealed class SystemAccess(
     string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
     {
         const uint relations = 1259;
-        if (classOid is NamespaceRows.SchemaCatalog or NamespaceRows.DatabaseCatalog)
+        if (classOid is NamespaceRows.SchemaCatalog or NamespaceRows.DatabaseCatalog or ExtensionRows.OfExtensions)
         {
             return NamespaceRows.Comment(transaction.Catalog.Catalog, classOid, objectOid);
         }

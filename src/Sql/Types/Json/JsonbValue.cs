@@ -27,8 +27,8 @@ internal sealed class JsonbValue(string text) : CustomValue
     /// </summary>
     public JsonNode Kept => text.Length > 1024 ? Parse() : field ??= Parse();
 
-    /// <summary>Bytes in the order of the values; much smaller than a parsed tree.</summary>
-    private byte[] SortKey => sortKey ??= MakeSortKey();
+    /// <summary>Bytes in the order of the values, much smaller than a tree. Unique keys store their hash, so they never change.</summary>
+    public byte[] SortKey => sortKey ??= MakeSortKey();
 
     public static Datum Of(JsonNode node) => Datum.Custom(new JsonbValue(node.ToNormalText()));
 

@@ -28,6 +28,9 @@ public sealed class SpreadObstacleTests
         "create table t (k numeric primary key)", "key_type", "the type of column \"k\" cannot be in a distribution key",
         "create table u (k bigint primary key); insert into u select k from t; drop table t")]
     [InlineData(
+        "create table t (k citext primary key)", "key_type", "the type of column \"k\" cannot be in a distribution key",
+        "create table u (k text primary key); insert into u select k from t; drop table t")]
+    [InlineData(
         "create unlogged table t (k int primary key)", "unlogged", "it is UNLOGGED",
         "create table u (k int primary key); insert into u select k from t; drop table t")]
     [InlineData(

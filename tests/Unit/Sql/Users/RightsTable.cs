@@ -8,9 +8,12 @@ internal static class RightsTable
     private const string Objects =
         "create table t (a int primary key, b int); create index t_b on t (b); insert into t values (1, 1); create view v as select a, b from t; create sequence s; " +
         "create function noted() returns trigger language plpgsql as $$ begin return null; end $$; create trigger noted after insert on v execute function noted(); " +
-        "create procedure p(int) language sql as $$ delete from t where a = $1 $$; create type e as enum ('a'); create user x; create role r";
+        "create procedure p(int) language sql as $$ delete from t where a = $1 $$; create type e as enum ('a'); " +
+        "create user x; create role r; create extension hstore";
 
-    private const string Drops = "drop view v; drop function noted; drop table t; drop sequence s; drop procedure p; drop type e; drop user x; drop role r";
+    private const string Drops =
+        "drop view v; drop function noted; drop table t; drop sequence s; drop procedure p; drop type e; drop user x; drop role r; " +
+        "drop extension hstore";
 
     private const string InsufficientPrivilege = "42501", NotInPrerequisiteState = "55000";
 

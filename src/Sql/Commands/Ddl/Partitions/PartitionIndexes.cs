@@ -74,7 +74,8 @@ internal static class PartitionIndexes
         else
         {
             IndexDefinition definition = DefinitionFor(table, parent, above);
-            IndexDefinitions.Add(context, table, context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, clauses)}_idx", []), above.IsUnique, definition, clauses);
+            string free = context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, clauses)}_idx", [], table.Name);
+            IndexDefinitions.Add(context, table, free, above.IsUnique, definition, clauses);
             context.Reload();
         }
 

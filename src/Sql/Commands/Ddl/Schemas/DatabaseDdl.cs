@@ -101,6 +101,7 @@ internal static class DatabaseDdl
                 PlacementDdl.Place(context, database, placement.Replicaset);
                 break;
             case DatabaseSettingAction setting:
+                SystemParameter.RequireKnown(context.Transaction, setting.Name);
                 context.PutDatabase(WithSetting(database, setting, context.User.Id));
                 context.Audit(CatalogKind.Database, "change", "changed", database.Name);
                 break;

@@ -1,0 +1,63 @@
+using Picodata.Core;
+
+namespace Picodata.Sql.Functions;
+
+/// <summary>The functions, operators and casts that PostgreSQL has in extensions. They need no CREATE EXTENSION here.</summary>
+internal static class ExtensionFunctions
+{
+    /// <summary>Functions of these extensions that are refused with 0A000.</summary>
+    private static readonly string[] Missing =
+    [
+        "armor", "dearmor", "dmetaphone", "dmetaphone_alt", "metaphone", "pgp_armor_headers", "pgp_key_id", "pgp_pub_decrypt",
+        "pgp_pub_decrypt_bytea", "pgp_pub_encrypt", "pgp_pub_encrypt_bytea", "populate_record", "querytree",
+    ];
+
+    /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
+    public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
+        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(function => function.IsOfExtension));
+
+    public static bool Lacks(string name) => Missing.Contains(name);
+
+    /// <summary>Call this after the other lists, because some of these functions build on theirs.</summary>
+    public static void Add(FunctionBuilder builder)
+    {
+        int first = builder.Functions.Count;
+        TrigramFunctions.Add(builder);
+        UuidFunctions.Add(builder);
+        CryptoFunctions.Add(builder);
+        PgpFunctions.Add(builder);
+        CitextFunctions.Add(builder);
+        HstoreFunctions.Add(builder);
+        LtreeFunctions.Add(builder);
+        IntArrayFunctions.Add(builder);
+        FuzzyMatchFunctions.Add(builder);
+        Unaccent.Add(builder);
+        foreach (FunctionDef function in builder.Functions.Skip(first))
+        {
+            function.IsOfExtension = true;
+        }
+    }
+
+    /// <inheritdoc cref="Add"/>
+    public static void AddOperators(FunctionBuilder builder)
+    {
+        TrigramFunctions.AddOperators(builder);
+        CitextFunctions.AddOperators(builder);
+        HstoreFunctions.AddOperators(builder);
+        LtreeFunctions.AddOperators(builder);
+        IntArrayFunctions.AddOperators(builder);
+    }
+
+    public static void AddPrefix(FunctionBuilder builder)
+    {
+        HstoreFunctions.AddPrefix(builder);
+        IntArrayFunctions.AddPrefix(builder);
+    }
+
+    public static IEnumerable<Cast> Casts() => CitextFunctions.Casts().Concat(HstoreFunctions.Casts());
+
+    /// <summary>The elements of an array without NULLs; 22004.</summary>
+    public static Datum[] Elements(Datum array) => Array.Exists(array.AsArray.Elements, element => element.IsNull)
+        ? throw new DbException(SqlStates.NullValueNotAllowed, "array must not contain nulls")
+        : array.AsArray.Elements;
+}
