@@ -181,7 +181,7 @@ internal sealed partial class AlterTable
         foreach (byte[] row in rows)
         {
             context.Evaluation.ThrowIfCancelled();
-            context.Writer.Insert(table.SpaceId, row);
+            SystemWriter.Check(context.Transaction.Insert(table.SpaceId, row));
         }
 
         Reload();

@@ -117,6 +117,24 @@ public sealed class SchemaChangeTests
         Assert.Equal(1200, twins.RowsAtHome);
     }
 
+    /// <summary>The rows are written anew. Their first field is no id of an object, as it is in system rows.</summary>
+    [Theory]
+    [InlineData("uuid", "md5(id::text)::uuid")]
+    [InlineData("int", "-id")]
+    [InlineData("date", "date '2000-01-01' + id")]
+    public async Task A_primary_key_comes_and_goes_whatever_the_first_column_holds(string type, string value)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        Assert.Equal("", await twins.RunAsync($"create table heap (k {type}); insert into heap select {value} from t"));
+        await twins.Places.SpreadAsync();
+
+        Assert.Equal("", await twins.RunAsync("update heap set k = k; alter table heap add primary key (k)"));
+        Assert.StartsWith("23505", await twins.RunAsync("insert into heap select k from heap limit 1"), StringComparison.Ordinal);
+        Assert.Equal("", await twins.RunAsync("alter table heap drop constraint heap_pkey"));
+
+        Assert.Equal("1200", await twins.Spread.LinesAsync("select count(distinct k) from heap"));
+    }
+
     [Theory]
     [InlineData("alter table pt add z int not null default 3")]
     [InlineData("alter table pt alter a set not null")]
