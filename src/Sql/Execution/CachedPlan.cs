@@ -20,11 +20,8 @@ internal sealed class CachedPlan
     /// <summary>The statement that it was made of.</summary>
     public required Statement Statement { get; init; }
 
-    /// <summary>What its literals were read with.</summary>
-    public required LiteralSettings Literals { get; init; }
-
-    /// <summary>What it was bound by.</summary>
-    public SqlRules Rules { get; init; }
+    /// <summary>What it was bound with.</summary>
+    public required PlanSettings Settings { get; init; }
 
     public required IReadOnlyList<ResultColumn>? Columns { get; init; }
 

@@ -89,9 +89,6 @@ public sealed class FunctionDef
     /// <summary>True for functions registered as operators only, which no call by name finds.</summary>
     public bool IsOperator { get; init; }
 
-    /// <summary>PostgreSQL has it in an extension.</summary>
-    internal bool IsOfExtension { get; set; }
-
     /// <summary>The stored function that it calls; null for a built-in one.</summary>
     internal IStoredCall? StoredCall { get; init; }
 }

@@ -107,7 +107,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         PlannedStatement planned = Prepare(sql);
         ExpressionPlan? known = kept.Expressions[sql.Number];
         if (known?.ValueType is null || known.Plan != planned.Plan || !ReferenceEquals(known.Plan.Catalog, Catalog)
-            || known.Plan.Rules != Session.Evaluation.Types.Rules)
+            || known.Plan.Settings.Rules != Session.Evaluation.Types.Rules)
         {
             CachedPlan plan = Session.PlanOf(planned);
             return known?.Plan == plan ? known : kept.Expressions[sql.Number] = new ExpressionPlan(plan);

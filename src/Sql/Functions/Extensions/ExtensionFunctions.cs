@@ -12,9 +12,12 @@ internal static class ExtensionFunctions
         "pgp_pub_decrypt_bytea", "pgp_pub_encrypt", "pgp_pub_encrypt_bytea", "populate_record", "querytree",
     ];
 
+    /// <summary>Set once, while <see cref="FunctionTable.BuiltIn"/> is made.</summary>
+    private static HashSet<FunctionDef> added = [];
+
     /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
     public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
-        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(function => function.IsOfExtension));
+        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(added.Contains));
 
     public static bool Lacks(string name) => Missing.Contains(name);
 
@@ -32,10 +35,7 @@ internal static class ExtensionFunctions
         IntArrayFunctions.Add(builder);
         FuzzyMatchFunctions.Add(builder);
         Unaccent.Add(builder);
-        foreach (FunctionDef function in builder.Functions.Skip(first))
-        {
-            function.IsOfExtension = true;
-        }
+        added = [.. builder.Functions.Skip(first)];
     }
 
     /// <inheritdoc cref="Add"/>

@@ -64,7 +64,7 @@ internal sealed class DirectHandover(
     {
         // In another time zone its literals would be other values.
         if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest, IsFromSql: false } prepared
-            || prepared.Planned.Plan?.Literals.AreThoseOf(settings.Types) == false)
+            || prepared.Planned.Plan?.Settings.Literals.AreThoseOf(settings.Types) == false)
         {
             return null;
         }

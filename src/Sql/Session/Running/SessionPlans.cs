@@ -16,7 +16,7 @@ internal sealed class SessionPlans(
 {
     private readonly StatementNormalizer normalizer = new();
     private PlanCache cache = null!;
-    private (LiteralSettings Literals, DateStyle Style, SqlRules Rules) plansOfSettings;
+    private PlanSettings plansOfSettings;
     private SearchPath? plansOfPath;
 
     /// <summary>The shared cache for the session's current settings and search path.</summary>
@@ -26,11 +26,10 @@ internal sealed class SessionPlans(
         {
             SearchPath path = transaction.Catalog.Catalog.Path;
             TypeContext types = settings.Types;
-            if (!ReferenceEquals(plansOfPath, path) || !plansOfSettings.Literals.AreThoseOf(types)
-                || plansOfSettings.Style != types.DateStyle || plansOfSettings.Rules != types.Rules)
+            if (!ReferenceEquals(plansOfPath, path) || !plansOfSettings.AreThoseOf(types))
             {
                 // Other sessions cannot use plans for a path with this session's temporary schema.
-                (plansOfSettings, plansOfPath) = ((LiteralSettings.Of(types), types.DateStyle, types.Rules), path);
+                (plansOfSettings, plansOfPath) = (PlanSettings.Of(types), path);
                 cache = path.Temporary is not null
                     ? engine.Plans.NewPrivate()
                     : engine.Plans.For(
@@ -54,12 +53,12 @@ internal sealed class SessionPlans(
         StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
         if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(spread.RowsOf)
-            && kept.Rules == settings.Types.Rules)
+            && kept.Settings.Rules == settings.Types.Rules)
         {
             return kept;
         }
 
-        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Literals.AreThoseOf(settings.Types)
+        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Settings.Literals.AreThoseOf(settings.Types)
             && old.HasSameRelationsIn(catalog))
         {
             return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
@@ -189,7 +188,7 @@ internal sealed class SessionPlans(
     /// shared.
     /// </summary>
     private CachedPlan MakePlanWithLiteralsOf(CachedPlan old, PlannedStatement planned, CatalogState catalog) =>
-        old.Literals.Within(settings.Types, () => MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog));
+        old.Settings.Literals.Within(settings.Types, () => MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog));
 
     /// <summary>A plan whose open parameters take 64 bits wherever an integer is wanted, under Picodata's rules.</summary>
     private CachedPlan MakePlanWithWideParameters(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog)
@@ -197,7 +196,9 @@ internal sealed class SessionPlans(
         CachedPlan plan = MakePlan(statement, declared, catalog);
         try
         {
-            return plan is { Rules.ArePostgres: false, Bound.WideParameterTypes: { } wide } ? MakePlan(statement, wide, catalog) : plan;
+            return !plan.Settings.Rules.ArePostgres && plan.Bound.WideParameterTypes is { } wide
+                ? MakePlan(statement, wide, catalog)
+                : plan;
         }
         catch (DbException error) when (error.SqlState == SqlStates.UndefinedFunction)
         {
@@ -272,12 +273,11 @@ internal sealed class SessionPlans(
             Plan = compiled,
             Catalog = catalog,
             Statement = statement,
-            Literals = LiteralSettings.Of(settings.Types),
+            Settings = PlanSettings.Of(settings.Types),
             Reader = binder.Uses.HasAskedPolicies ? options.Policies : null,
             IsOfMoment = isOfMoment,
             IsPersonal = binder.Uses.IsPersonal,
             Guarded = binder.Uses.Guarded,
-            Rules = settings.Types.Rules,
             Columns = settings.Types.Rules.HasInt8Results && variables is null ? AsInt8(bound.ResultColumns) : bound.ResultColumns,
             ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>()
                 .FirstOrDefault(table => table.IsSystem && StatementRights.IsOpenToAdministrators(table)),
