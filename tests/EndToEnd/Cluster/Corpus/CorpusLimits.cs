@@ -19,6 +19,7 @@ internal static class CorpusLimits
         new("applications.sql", "from pg_stat_replication", "the home has a replica, and PostgreSQL has none"),
         new("ddl.txt", "in tier nosuch", "the hint names the tiers, and this cluster has two"),
         new("dialect.txt", "from _pico_instance", OtherInstances),
+        new("partial-indexes.sql", "pi_late_half", "without the distribution key it is built under a lock, and leaves no invalid index"),
         new("plpgsql.sql", "pl_add(id + 10), pl_count()", "once a table is spread, a STABLE function takes a new view for each statement (docs/sql/functions.md)"),
         new("prepared.txt", "backup", "the script's engine has no directory, and refuses BACKUP"),
         new("users.txt", "from _pico_instance", OtherInstances),

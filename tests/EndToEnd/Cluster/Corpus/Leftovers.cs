@@ -20,6 +20,7 @@ internal static class Leftovers
         SELECT format('DROP %s IF EXISTS %I CASCADE', CASE typtype WHEN 'd' THEN 'DOMAIN' ELSE 'TYPE' END, typname)
         FROM pg_type WHERE typnamespace = {InPublic} AND typtype IN ('c', 'd', 'e') AND typname NOT LIKE '\_%'
         """,
+        "SELECT format('DROP EXTENSION %I CASCADE', extname) FROM pg_extension WHERE extname <> 'plpgsql'",
         "SELECT format('DROP ROLE %I', rolname) FROM pg_roles WHERE rolname NOT IN ('guest', 'admin', 'public', 'replication', 'super', 'pico_service') ORDER BY oid DESC",
     ];
 

@@ -8,7 +8,7 @@ internal sealed class Spreading(MixedCluster cluster)
         WITH t AS MATERIALIZED (SELECT name, distribution::jsonb -> 'ShardedImplicitly' -> 0 AS key FROM _pico_table WHERE id > 1024),
             c AS MATERIALIZED (
                 SELECT c.oid, CASE nspname WHEN 'public' THEN '' ELSE nspname || '.' END || relname AS name FROM pg_class c JOIN pg_namespace s ON s.oid = c.relnamespace
-                WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT relispartition)
+                WHERE relkind = 'r' AND relpersistence = 'p')
         SELECT concat_ws(chr(9), c.oid, c.oid::regclass, t.key) FROM t JOIN c USING (name) WHERE t.key IS NOT NULL
         """;
 
@@ -58,16 +58,16 @@ internal sealed class Spreading(MixedCluster cluster)
     }
 
     /// <summary>
-    /// A query that is true when all unique keys of a table and its partitions contain its distribution key (docs/internals/sharding.md).
-    /// A table without a primary key has a hidden one. Keys of rare types are not waited for.
+    /// A query that is true when all unique keys of a table contain its distribution key (docs/internals/sharding.md).
+    /// A table without a primary key has a hidden one. Keys of rare types and exclusion constraints are not waited for.
     /// </summary>
     private static string MustBeSpread(string oid, string key) => $"""
         WITH a AS MATERIALIZED (SELECT attnum, atttypid FROM pg_attribute WHERE attrelid = {oid} AND $${key}$$::jsonb ? attname::text),
             i AS MATERIALIZED (
-                SELECT indkey::int2[] AS columns, indimmediate, indisprimary AND indrelid = {oid} AS indisprimary FROM pg_index
-                WHERE indisunique AND (indrelid = {oid} OR indrelid IN (SELECT relid::oid FROM pg_partition_tree({oid}::oid::regclass))))
+                SELECT indkey::int2[] AS columns, indimmediate, indisprimary FROM pg_index WHERE indisunique AND indrelid = {oid})
         SELECT (EXISTS (SELECT FROM i WHERE indisprimary) OR NOT EXISTS (SELECT FROM a))
             AND NOT EXISTS (SELECT FROM a WHERE atttypid::regtype::text NOT IN ('smallint', 'integer', 'bigint', 'text', 'character varying', 'uuid', 'date', 'boolean'))
+            AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = {oid} AND contype = 'x')
             AND NOT EXISTS (SELECT FROM i LEFT JOIN a ON true WHERE NOT indimmediate OR attnum IS NULL OR attnum <> ALL (columns))
         """;
 
