@@ -1,7 +1,10 @@
 namespace Picodata.Sql.Parsing;
 
 /// <param name="Schema">Null for the first of the search path.</param>
-public sealed record CreateExtensionStatement(string Name, bool IfNotExists, string? Schema, string? Version) : Statement;
+public sealed record CreateExtensionStatement(string Name, bool IfNotExists, string? Schema, string? Version) : Statement
+{
+    public bool IsCascade { get; init; }
+}
 
 /// <summary>Parses CREATE EXTENSION.</summary>
 internal sealed class ExtensionParser(SqlParser sql)
@@ -22,9 +25,12 @@ internal sealed class ExtensionParser(SqlParser sql)
             {
                 statement = statement with { Version = sql.Peek(0).Kind == TokenKind.String ? sql.StringValue() : sql.Label() };
             }
-            else if (!sql.AcceptWord("cascade"))
+            else if (sql.AcceptWord("cascade"))
             {
-                // No built-in extension needs another, so CASCADE has nothing to do.
+                statement = statement with { IsCascade = true };
+            }
+            else
+            {
                 return statement;
             }
         }
