@@ -102,7 +102,10 @@ public sealed class ToolTests : IDisposable
             """);
         Assert.Equal("144 21 other 13", await home.ScalarAsync(
             "SELECT concat_ws(' ', count(*), count(*) FILTER (WHERE price = 0), (SELECT words FROM note), (SELECT sum(uses) FROM tag)) FROM item"));
-        Assert.Equal("0A000", (await Assert.ThrowsAsync<PostgresException>(() => AskAsync("DELETE FROM tag USING here WHERE uses > here.id"))).SqlState);
+
+        // The ctid of a text key is a hash.
+        await AskAsync("DELETE FROM tag USING here WHERE uses > here.id");
+        Assert.Equal("a", await home.ScalarAsync("SELECT string_agg(name, ' ') FROM tag"));
 
         async Task<object?> AskAsync(string sql)
         {
