@@ -158,7 +158,7 @@ internal static class IndexDdl
         MarkConstraint(context, table, IndexDefinitions.Add(context, table, name, isUnique: true, definition, unique.Clauses));
     }
 
-    /// <summary>Records that an index stands for a UNIQUE constraint, and loads the catalog anew.</summary>
+    /// <summary>Records that an index stands for a UNIQUE constraint, and reloads the catalog.</summary>
     public static void MarkConstraint(DdlContext context, TableDef table, uint id)
     {
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);

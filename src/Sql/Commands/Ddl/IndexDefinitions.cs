@@ -124,7 +124,7 @@ internal static class IndexDefinitions
     public static bool NeedsImages(IReadOnlyList<IndexItem> items, IReadOnlyList<ColumnDef> columns) =>
         items.Any(item => KeyImages.IsNeeded(columns[CreateTable.KeyColumn(item, columns)].Type));
 
-    /// <summary>Decides anew which keys get <see cref="KeyImages"/>.</summary>
+    /// <summary>Marks the keys that need <see cref="KeyImages"/>, by their present types.</summary>
     private static IndexDefinition WithImages(DdlContext context, TableDef table, IndexDefinition definition, bool isUnique)
     {
         if (!isUnique)

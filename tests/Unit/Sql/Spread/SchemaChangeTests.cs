@@ -117,7 +117,7 @@ public sealed class SchemaChangeTests
         Assert.Equal(1200, twins.RowsAtHome);
     }
 
-    /// <summary>The rows are written anew. Their first field is no id of an object, as it is in system rows.</summary>
+    /// <summary>The rows are rewritten. Unlike that of a system row, their first field is not an object id.</summary>
     [Theory]
     [InlineData("uuid", "md5(id::text)::uuid")]
     [InlineData("int", "-id")]
