@@ -14,6 +14,13 @@ internal static class Rehearsal
 
     private static readonly string[] Questions = ["SELECT count(*) FROM _pico_user WHERE id > 0", "EXPLAIN SELECT name FROM _pico_table ORDER BY name LIMIT 1"];
 
+    /// <summary>These are planned, and never run.</summary>
+    private static readonly string[] Writes =
+    [
+        "INSERT INTO _pico_plugin_migration VALUES ($1, $2, $3)", "UPDATE _pico_plugin_migration SET hash = $1 WHERE plugin_name = $2",
+        "DELETE FROM _pico_plugin_migration WHERE plugin_name = $1",
+    ];
+
     /// <summary>Comes through a door that asks for no password, and ends as any session of that door does.</summary>
     public static Task RunAsync(PgConnectionService door, CancellationToken cancel) => door.RunAsync(new Lines(Script()), null, cancel);
 
@@ -30,6 +37,13 @@ internal static class Rehearsal
             Say(script, 'B', new byte[8]);
             Say(script, 'D', "P\0"u8);
             Say(script, 'E', new byte[5]);
+            Say(script, 'S', []);
+        }
+
+        foreach (string write in Writes)
+        {
+            Say(script, 'P', [0, .. Encoding.ASCII.GetBytes(write + "\0"), 0, 0]);
+            Say(script, 'D', "S\0"u8);
             Say(script, 'S', []);
         }
 
