@@ -213,7 +213,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--memtx-system-memory"], Environment = ["PICODATA_MEMTX_SYSTEM_MEMORY"], Help = "Memory for system tables",
         },
-        new("instance.memtx.max_tuple_size", ConfigKind.Size, "1M")
+        new("instance.memtx.max_tuple_size", ConfigKind.Size, "16M")
         {
             Flags = ["--memtx-max-tuple-size"], Environment = ["PICODATA_MEMTX_MAX_TUPLE_SIZE"], Help = "Maximum size of a row",
         },

@@ -110,6 +110,9 @@ public sealed class BoundCte
     /// <summary>The query; for a recursive CTE set after the binding of its first part. INSERT/UPDATE/DELETE RETURNING are allowed at the top.</summary>
     public BoundStatement? Query { get; set; }
 
+    /// <summary>The term before the UNION of a recursive CTE. The step is bound against it.</summary>
+    internal BoundQuery? FirstTerm { get; init; }
+
     /// <summary>True when it names itself: the query is a UNION of a first part and a part that reads the CTE.</summary>
     public bool IsRecursive { get; set; }
 

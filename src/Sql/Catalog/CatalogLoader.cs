@@ -146,6 +146,7 @@ internal sealed class CatalogLoader
             IsUnlogged = space.IsTemporary,
             AwaitedBackup = WaitingTables.BackupOf(name, extra),
             IsEmptiedAtCommit = extra.IsEmptiedAtCommit,
+            Materialized = extra.Materialized,
             PrimaryKeyName = isOurs ? extra.PrimaryKeyName : space.Primary?.Name,
         };
     }

@@ -20,6 +20,9 @@ public sealed partial class CatalogSnapshot
     /// <summary>Those of the database, with pg_catalog and information_schema.</summary>
     public IEnumerable<SchemaDef> Schemas => Namespaces.Schemas.Where(schema => Holds(schema.Oid));
 
+    /// <summary>The queries of the database's views and materialized views.</summary>
+    internal IEnumerable<ViewDef> StoredQueries => Relations.Select(relation => relation.Query).OfType<ViewDef>().OrderBy(view => view.Oid);
+
     /// <summary>Those of the database, and those of the system.</summary>
     public IReadOnlyCollection<Relation> Relations =>
         Namespaces.Databases.Count == 1 ? AllRelations : ofDatabase ??= [.. AllRelations.Where(relation => Holds(relation.SchemaOid))];

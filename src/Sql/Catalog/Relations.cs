@@ -86,6 +86,7 @@ public enum RelationKind : byte
 {
     Table = (byte)'r',
     View = (byte)'v',
+    MaterializedView = (byte)'m',
     Index = (byte)'i',
     Sequence = (byte)'S',
 }
@@ -122,6 +123,12 @@ public abstract class Relation
     public uint Owner { get; init; } = 1;
 
     public abstract RelationKind Kind { get; }
+
+    /// <summary>Its kind, as messages call it.</summary>
+    internal string Word => Kind == RelationKind.MaterializedView ? "materialized view" : Kind.ToString().ToLowerInvariant();
+
+    /// <summary>The stored query of a view or a materialized view; null for other relations.</summary>
+    internal ViewDef? Query => this is TableDef table ? table.Materialized?.QueryOf(table) : this as ViewDef;
 
     /// <summary>Place of a column, -1 when there is none of this name.</summary>
     public int FindColumn(string name)
@@ -329,7 +336,10 @@ public sealed class TableDef : Relation
 
     public TableIndex? PrimaryIndex => Indexes.Count > 0 && Indexes[0].IsPrimary ? Indexes[0] : null;
 
-    public override RelationKind Kind => RelationKind.Table;
+    /// <summary>Null unless it is a materialized view.</summary>
+    internal MaterializedView? Materialized { get; init; }
+
+    public override RelationKind Kind => Materialized is null ? RelationKind.Table : RelationKind.MaterializedView;
 }
 
 /// <summary>A view: its text is bound again wherever it is used.</summary>
@@ -340,7 +350,10 @@ public sealed class ViewDef : Relation
 
     public ViewOptions Options { get; init; } = ViewOptions.None;
 
-    public override RelationKind Kind => RelationKind.View;
+    /// <summary>The materialized view whose query this is. Null for a view of the catalog.</summary>
+    internal TableDef? Table { get; init; }
+
+    public override RelationKind Kind => Table?.Kind ?? RelationKind.View;
 }
 
 /// <summary>A sequence. As a relation it shows one row: last_value, log_cnt, is_called.</summary>

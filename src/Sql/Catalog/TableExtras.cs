@@ -43,6 +43,9 @@ internal sealed record TableExtras
     /// <summary>Kept as <c>awaits</c>, only while the table waits for its rows (<see cref="WaitingTables"/>).</summary>
     public string? AwaitedBackup { get; init; }
 
+    /// <summary>Kept as <c>materialized</c>, only for a materialized view.</summary>
+    public MaterializedView? Materialized { get; init; }
+
     public static string Key(uint spaceId) => CatalogKey.Table.With(spaceId);
 
     /// <summary>The row of <c>_schema</c>.</summary>
@@ -52,7 +55,7 @@ internal sealed record TableExtras
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
         row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1)
-            + (AwaitedBackup is null ? 0 : 1));
+            + (AwaitedBackup is null ? 0 : 1) + (Materialized is null ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -130,6 +133,9 @@ internal sealed record TableExtras
                 case "awaits":
                     extras = extras with { AwaitedBackup = reader.ReadString() };
                     break;
+                case "materialized":
+                    extras = extras with { Materialized = MaterializedView.Read(ref reader) };
+                    break;
                 case "emptied":
                     extras = extras with { IsEmptiedAtCommit = reader.ReadBoolean() };
                     break;
@@ -190,6 +196,12 @@ internal sealed record TableExtras
         {
             row.WriteString("awaits");
             row.WriteString(AwaitedBackup);
+        }
+
+        if (Materialized is not null)
+        {
+            row.WriteString("materialized");
+            Materialized.Write(row);
         }
 
         if (PartitionKey is not null)

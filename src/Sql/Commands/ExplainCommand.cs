@@ -132,6 +132,7 @@ internal sealed class ExplainCommand(
     {
         ExecuteStatement execute => prepared.TargetOf(execute),
         DeclareCursorStatement declare => new PlannedStatement(declare.Query, [], null),
+        CreateTableStatement { AsExecute: not null } => throw Refusals.Unsupported("EXPLAIN of CREATE TABLE AS EXECUTE", null),
         CreateTableStatement { AsQuery: { } query } => new PlannedStatement(new QueryStatement(query), [], null),
         _ => new PlannedStatement(target, [], null),
     };

@@ -13,6 +13,7 @@ internal static class BuiltInFunctions
         UnicodeForms.Add(builder);
         ByteFunctions.Add(builder);
         HashFunctions.Add(builder);
+        RowIdentity.Add(builder);
         BitFunctions.Add(builder);
         InetFunctions.Add(builder);
         LsnFunctions.Add(builder);

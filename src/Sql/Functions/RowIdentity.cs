@@ -7,6 +7,9 @@ internal sealed class RowIdentity : IEqualityComparer<Datum[]>
 {
     public static readonly RowIdentity Instance = new();
 
+    public static void Add(FunctionBuilder builder) => builder.Generic(
+        "record_image_eq", [SqlType.Record, SqlType.Record], SqlType.Bool, (_, _) => (rows, _) => Datum.Bool(Same(rows[0], rows[1])));
+
     public static bool Same(in Datum left, in Datum right) => left.Kind == right.Kind && left.Kind switch
     {
         DatumKind.Text => left.AsText == right.AsText,

@@ -29,7 +29,7 @@ internal static class ObjectKinds
     public static IReadOnlyList<string> Absent { get; } =
     [
         "access method", "cast", "collation", "conversion", "event trigger", "foreign data wrapper",
-        "foreign table", "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule",
+        "foreign table", "language", "operator", "operator class", "operator family", "publication", "rule",
         "server", "statistics", "subscription", "tablespace", "text search configuration", "text search dictionary",
         "text search parser", "text search template",
     ];
@@ -44,7 +44,7 @@ internal static class ObjectKinds
     /// <summary>The same for ALTER.</summary>
     public static IReadOnlyList<string> NotAltered { get; } =
     [
-        "extension", "plugin", "publication", "subscription", "materialized", "collation", "tablespace", "language",
+        "extension", "plugin", "publication", "subscription", "collation", "tablespace", "language",
         "operator", "foreign", "server", "statistics", "event", "large",
     ];
 
@@ -52,12 +52,16 @@ internal static class ObjectKinds
     public static IReadOnlyList<string> NotDropped { get; } =
     [
         "rule", "cast", "operator", "collation", "server", "publication", "subscription", "language", "statistics",
-        "event", "foreign", "text", "access", "owned", "conversion", "transform",
+        "event", "foreign", "text", "access", "conversion", "transform",
     ];
 
     /// <summary>Null for a word that names no kind of routine.</summary>
     public static ObjectKind? Routine(string word) =>
         Routines.Where(routine => routine.Word == word).Select(routine => (ObjectKind?)routine.Kind).FirstOrDefault();
+
+    /// <summary>The kind as a statement names it, in lower case.</summary>
+    public static string Word(this ObjectKind kind) =>
+        kind == ObjectKind.MaterializedView ? "materialized view" : kind.ToString().ToLowerInvariant();
 
     public static bool IsRoutine(this ObjectKind kind) => Routines.Any(routine => routine.Kind == kind);
 }

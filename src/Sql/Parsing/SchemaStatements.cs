@@ -32,6 +32,12 @@ public sealed record CreateTableStatement(ObjectName Name, bool IfNotExists, IRe
 
     /// <summary>WITH NO DATA.</summary>
     public bool WithNoData { get; init; }
+
+    /// <summary>CREATE TABLE AS EXECUTE.</summary>
+    public ExecuteStatement? AsExecute { get; init; }
+
+    /// <summary>For CREATE MATERIALIZED VIEW, the source of <see cref="AsQuery"/>. Null for a table.</summary>
+    public string? ViewText { get; init; }
 }
 
 /// <summary>DISTRIBUTED GLOBALLY (no columns, IsGlobal) or BY (columns) [IN TIER tier].</summary>
@@ -165,8 +171,6 @@ public sealed record IgnoredAction(string Text, string? Column = null) : AlterAc
 public sealed record CreateViewStatement(ObjectName Name, bool OrReplace, IReadOnlyList<Identifier> Columns, Query Query, string QueryText) : Statement
 {
     public bool IsTemporary { get; init; }
-
-    public bool IsMaterialized { get; init; }
 
     /// <summary>WITH (...), and WITH CHECK OPTION as <c>check_option</c>.</summary>
     public IReadOnlyList<(string Name, string? Value)> Parameters { get; init; } = [];

@@ -22,6 +22,11 @@ public sealed partial class SqlParser
             return ParseAlterTable(ObjectKind.View, position);
         }
 
+        if (AcceptWords("materialized", "view"))
+        {
+            return ParseAlterTable(ObjectKind.MaterializedView, position);
+        }
+
         if (AcceptWord("sequence"))
         {
             return ParseAlterSequence(position);
@@ -382,6 +387,11 @@ public sealed partial class SqlParser
         if (AcceptWord("trigger"))
         {
             return ParseDropTrigger(position);
+        }
+
+        if (IsWord("owned"))
+        {
+            return new OwnedParser(this).ParseDrop(position);
         }
 
         if (ParseDropAbsent(position) is { } absent)

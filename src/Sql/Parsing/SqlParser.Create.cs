@@ -38,7 +38,13 @@ public sealed partial class SqlParser
             return ParseCreateSequence(position, isTemporary);
         }
 
-        if (IsWord("view") || IsWord("recursive") || IsWord("materialized"))
+        if (!orReplace && !isTemporary && AcceptWords("materialized", "view"))
+        {
+            return isUnlogged ? throw Unsupported(position, "an UNLOGGED materialized view")
+                : ParseCreateTable(position, isTemporary: false, isUnlogged: false, isView: true);
+        }
+
+        if (IsWord("view") || IsWord("recursive"))
         {
             return ParseCreateView(position, orReplace, isTemporary);
         }
@@ -104,14 +110,14 @@ public sealed partial class SqlParser
         throw SyntaxError();
     }
 
-    private Statement ParseCreateTable(int position, bool isTemporary, bool isUnlogged)
+    private Statement ParseCreateTable(int position, bool isTemporary, bool isUnlogged, bool isView = false)
     {
         bool ifNotExists = AcceptIfNotExists();
         ObjectName name = ParseObjectName();
         var columns = new List<ColumnDefinition>();
         var constraints = new List<TableConstraint>();
         var likes = new List<LikeClause>();
-        if (IsWord("partition"))
+        if (!isView && IsWord("partition"))
         {
             return ParsePartitionOf(new CreateTableStatement(name, ifNotExists, [], []) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged });
         }
@@ -137,7 +143,10 @@ public sealed partial class SqlParser
         if (Word == Keyword.As && statement.PartitionBy is null && !(hasTypes && columns.Count + likes.Count > 0))
         {
             _at++;
-            statement = statement with { AsQuery = ParseQuery() };
+            int start = _tokens[_at].Start;
+            statement = Word == Keyword.Execute && !isView
+                ? statement with { AsExecute = ParseExecute() }
+                : statement with { AsQuery = ParseQuery(), ViewText = isView ? Source(start) : null };
             if (Word == Keyword.With && !IsWord(in Peek(1), "data"))
             {
                 _at++;
@@ -153,7 +162,7 @@ public sealed partial class SqlParser
             return statement;
         }
 
-        return hasTypes ? statement : throw SyntaxError();
+        return hasTypes && !isView ? statement : throw SyntaxError();
     }
 
     private CreateTableStatement ParseTableTail(CreateTableStatement statement)
@@ -334,7 +343,6 @@ public sealed partial class SqlParser
 
     private Statement ParseCreateView(int position, bool orReplace, bool isTemporary)
     {
-        bool isMaterialized = AcceptWord("materialized");
         bool isRecursive = AcceptWord("recursive");
         ExpectWord("view");
         bool ifNotExists = AcceptIfNotExists();
@@ -361,7 +369,6 @@ public sealed partial class SqlParser
         {
             Position = position,
             IsTemporary = isTemporary,
-            IsMaterialized = isMaterialized,
             Parameters = parameters,
             IfNotExists = ifNotExists,
         };

@@ -209,7 +209,17 @@ public sealed partial class SqlParser
             return ParseReindex();
         }
 
-        foreach (string verb in (ReadOnlySpan<string>)["cluster", "reassign", "security", "import", "load", "refresh"])
+        if (IsWord("refresh"))
+        {
+            return new RefreshParser(this).Parse(position);
+        }
+
+        if (AcceptWord("reassign"))
+        {
+            return new OwnedParser(this).ParseReassign(position);
+        }
+
+        foreach (string verb in (ReadOnlySpan<string>)["cluster", "security", "import", "load"])
         {
             if (IsWord(verb))
             {
@@ -322,7 +332,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>CASCADE (true) or RESTRICT or nothing.</summary>
-    private bool AcceptBehavior()
+    internal bool AcceptBehavior()
     {
         if (AcceptWord("cascade"))
         {

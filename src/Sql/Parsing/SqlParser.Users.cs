@@ -184,13 +184,13 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A user or role; PUBLIC, CURRENT_USER, SESSION_USER come as these words.</summary>
-    private string ParseGrantee()
+    internal string ParseGrantee()
     {
         Accept(Keyword.Group);
         return Word is Keyword.Current_User or Keyword.Session_User or Keyword.Current_Role ? TakeWord() : Name();
     }
 
-    private List<string> ParseGranteeList()
+    internal List<string> ParseGranteeList()
     {
         var names = new List<string>(1);
         do

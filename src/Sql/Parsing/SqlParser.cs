@@ -322,7 +322,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A name with up to two qualifiers.</summary>
-    private ObjectName ParseObjectName()
+    internal ObjectName ParseObjectName()
     {
         int position = Position;
         string first = Name();

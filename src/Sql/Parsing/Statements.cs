@@ -21,7 +21,7 @@ public abstract record Statement : SyntaxNode
     /// <summary><c>WAIT APPLIED LOCALLY</c>: true; GLOBALLY or nothing: false.</summary>
     public bool WaitsLocally { get; internal set; }
 
-    /// <summary>Oid of the table that CREATE TABLE AS has made for this INSERT; else 0.</summary>
+    /// <summary>Oid of the new table or of the materialized view that this internal statement fills; else 0.</summary>
     internal uint NewTable { get; init; }
 }
 

@@ -16,8 +16,11 @@ internal static class CommandTable
     private static readonly FrozenDictionary<Type, Route[]> Routes = ByType(
     [
         // Tables, views, indexes, sequences and policies
+        Tag<CreateTableStatement>((on, create) => on.Ddl.Views.CreateAsync(create), create => create.ViewText is not null),
+        Tag<RefreshStatement>((on, refresh) => on.Ddl.Views.RefreshAsync(refresh)),
         Tag<CreateTableStatement>(
             (on, create) => on.Ddl.Tables.CreateAsAsync(create, create.AsQuery!), create => create.AsQuery is not null),
+        Tag<CreateTableStatement>(CreateAsExecuteAsync, create => create.AsExecute is not null),
         Tag<CreateTableStatement>((on, create) => on.Ddl.Tables.CreateAsync(create)),
         Tag<QueryStatement>(SelectIntoAsync, select => select.Query.Body is SelectBody { Into: not null }),
         Ddl<AlterTableStatement>(AlterTable.Run),
@@ -55,6 +58,8 @@ internal static class CommandTable
         Tag<AlterUserStatement>((on, alter) => on.Ddl.Users.RunAsync(alter)),
         Tag<GrantStatement>((on, grant) => on.Ddl.Users.RunAsync(grant)),
         Tag<DefaultPrivilegesStatement>((on, alter) => on.Ddl.Users.RunAsync(alter)),
+        Tag<ReassignOwnedStatement>((on, reassign) => on.Ddl.Users.RunAsync(reassign)),
+        Tag<DropOwnedStatement>((on, drop) => on.Ddl.Users.RunAsync(drop)),
         Ddl<AuditPolicyStatement>(UserCommands.SetAuditPolicy),
 
         // DROP and COMMENT, by kind of object
@@ -193,6 +198,12 @@ internal static class CommandTable
     {
         var body = (SelectBody)select.Query.Body;
         return on.Ddl.Tables.CreateAsAsync(body.Into!, select.Query with { Body = body with { Into = null } });
+    }
+
+    private static ValueTask<string> CreateAsExecuteAsync(SessionCommands on, CreateTableStatement create)
+    {
+        (QueryStatement select, SqlType?[] types, Datum[] values) = on.Prepared.QueryOf(create.AsExecute!);
+        return on.Ddl.Tables.CreateAsAsync(create, select.Query, null, values, types);
     }
 
     private static void CreateTrigger(DdlContext context, CreateTriggerStatement create)

@@ -142,11 +142,12 @@ internal sealed class SessionParts
         ChannelCommands channels = NewChannelCommands();
         var tables = new TableCommands(
             core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl, Control, core.Engine.Database);
+        var views = new MaterializedViewCommands(core.Transaction, core.OwnerRights, Runner, Ddl);
         var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
         var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
         return new SessionCommands(core.Evaluation)
         {
-            Ddl = new DdlCommands(Ddl, tables, namespaces, users, system),
+            Ddl = new DdlCommands(Ddl, tables, views, namespaces, users, system),
             Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),
             Explain = explainer,
             Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),

@@ -10,6 +10,7 @@ internal static class ConvenienceRows
     {
         rows["pg_tables"] = Tables;
         rows["pg_views"] = Views;
+        rows["pg_matviews"] = MaterializedViews;
         rows["pg_indexes"] = Indexes;
         rows["pg_sequences"] = Sequences;
         rows["pg_stat_all_tables"] = scan => TableStatistics(scan, scan.Tables());
@@ -22,7 +23,7 @@ internal static class ConvenienceRows
 
     private static IEnumerable<Datum[]> Tables(SystemScan scan)
     {
-        foreach (TableDef table in scan.Tables())
+        foreach (TableDef table in scan.Tables().Where(table => table.Materialized is null))
         {
             yield return scan.Row()
                 .Set("schemaname", ClientView.SchemaOf(table))
@@ -61,6 +62,18 @@ internal static class ConvenienceRows
                 .Done();
         }
     }
+
+    private static IEnumerable<Datum[]> MaterializedViews(SystemScan scan) =>
+        from table in scan.Tables()
+        where table.Materialized is not null
+        select scan.Row()
+            .Set("schemaname", table.Schema)
+            .Set("matviewname", table.Name)
+            .Set("matviewowner", scan.RoleName(table.Owner))
+            .Set("hasindexes", ClientView.IndexesOf(table).Any())
+            .Set("ispopulated", table.Materialized!.IsPopulated)
+            .Set("definition", Definitions.OfView(scan.Catalog, table.Query!, scan.Session.Evaluation))
+            .Done();
 
     private static IEnumerable<Datum[]> Indexes(SystemScan scan)
     {

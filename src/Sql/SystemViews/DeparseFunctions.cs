@@ -40,7 +40,7 @@ internal static class DeparseFunctions
     {
         CatalogSnapshot catalog = context.System().Catalog;
         bool hasWidth = style is [{ Kind: DatumKind.Int }];
-        return catalog.FindRelation(oid) is ViewDef view
+        return catalog.FindRelation(oid)?.Query is { } view
             ? Definitions.OfView(catalog, view, context, hasWidth || style is [{ AsBool: true }], hasWidth ? (int)Math.Clamp(style[0].AsInt, -1, int.MaxValue) : 0)
             : null;
     }

@@ -58,13 +58,13 @@ internal static class RelationRows
         .Set("relname", relation.Name)
         .Set("relnamespace", SystemScan.NamespaceOf(relation))
         .Set("relowner", CatalogOids.Role(relation.Owner))
-        .Set("relam", relation.Kind == RelationKind.Table ? Heap : 0)
+        .Set("relam", relation.Kind is RelationKind.Table or RelationKind.MaterializedView ? Heap : 0)
         .Set("relfilenode", relation.Kind == RelationKind.View ? 0 : relation.Oid)
         .Set("relpersistence", Persistence(scan, relation))
         .Set("relkind", ((char)relation.Kind).ToString())
         .Set("relnatts", SystemScan.ColumnsOf(relation).Count())
         .Set("relacl", relation is VirtualTableDef or TableDef { IsSystem: true } ? Datum.Null : AccessLists.Of(scan, relation))
-        .Set("relispopulated", true)
+        .Set("relispopulated", relation is not TableDef { Materialized.IsPopulated: false })
         .Set("relreplident", relation is TableDef table ? TableMarks.ReplicaIdentityOf(table) : relation.Kind == RelationKind.Table ? "d" : "n");
 
     private static string Persistence(SystemScan scan, Relation relation) => scan.Catalog.SchemaOf(relation).IsTemporary ? "t" : relation is TableDef { IsUnlogged: true } ? "u" : "p";
@@ -77,6 +77,7 @@ internal static class RelationRows
             .Set("relpages", count <= 0 ? 0 : (count / 80) + 1)
             .Set("reltuples", (double)count)
             .Set("relhasindex", ClientView.IndexesOf(table).Any())
+            .Set("relhasrules", table.Materialized is not null)
             .Set("relchecks", table.Checks.Count)
             .Set("relhastriggers", table.HasKeys || table.Triggers.Count > 0)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)

@@ -39,7 +39,7 @@ internal static class StatementRows
     private static Datum[] Row(SystemScan scan, StatementTotal total)
     {
         UserCatalog users = scan.Session.Users!;
-        bool isShown = users.Find(scan.Session.User) is { } reader && users.HasRightsOf(reader.Id, total.Key.User);
+        bool isShown = users.Find(scan.Session.User) is { } reader && users.SeesActivityOf(reader.Id, total.Key.User);
         return scan.Row()
             .Set("userid", CatalogOids.Role(total.Key.User))
             .Set("dbid", NamespaceRows.ShownOid(scan, total.Key.Database))

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Deparsing;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -14,7 +15,7 @@ internal static class TextDependencies
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         // a rule has the oid of its view
-        rows["pg_rewrite"] = scan => scan.Views().Select(view => scan.Row()
+        rows["pg_rewrite"] = scan => scan.Catalog.StoredQueries.Select(view => scan.Row()
             .Set("oid", view.Oid)
             .Set("rulename", "_RETURN")
             .Set("ev_class", view.Oid)
@@ -32,7 +33,22 @@ internal static class TextDependencies
         scan.Tables().Select(table => table.Oid).Concat(scan.Views().Select(view => view.Oid)).Select(oid => Row(scan, Types, CatalogOids.RowType(oid), Classes, oid, "i").Done());
 
     private static IEnumerable<Datum[]> OfViews(SystemScan scan) =>
-        scan.Views().SelectMany(view => Named(scan, Rules, view.Oid, view.Text).Prepend(Row(scan, Rules, view.Oid, Classes, view.Oid, "i").Done()));
+        scan.Catalog.StoredQueries.SelectMany(view => Named(scan, Rules, view.Oid, view.Text).Concat(GroupingKeys(scan, view))
+            .Prepend(Row(scan, Rules, view.Oid, Classes, view.Oid, "i").Done()));
+
+    /// <summary>A dump must create a view that groups by a primary key after that key.</summary>
+    private static IEnumerable<Datum[]> GroupingKeys(SystemScan scan, ViewDef view)
+    {
+        if (scan.Session.Evaluation is not { } evaluation || !view.Text.Contains("group", StringComparison.OrdinalIgnoreCase))
+        {
+            return [];
+        }
+
+        var binder = new Binder(scan.Catalog.OfTexts, FunctionTable.BuiltIn, evaluation);
+        return ViewQueries.TryBind(binder, view) is null ? []
+            : binder.Uses.GroupingKeys.Select(key => CatalogOids.IndexConstraint(key.Oid)).Distinct()
+                .Select(key => Row(scan, Rules, view.Oid, Constraints, key, "n").Done());
+    }
 
     private static IEnumerable<Datum[]> OfTables(SystemScan scan)
     {

@@ -56,3 +56,12 @@ MOVE h;
 DELETE FROM cu_b WHERE CURRENT OF {{h|nothing_such}};
 CLOSE h;
 DROP TABLE cu_a, cu_b;
+
+-- EXECUTE stands for its query in CREATE TABLE AS and in OPEN.
+prepare cu_numbers (int) as select n, n::text as word from generate_series(1, $1) n;
+create temp table cu_kept (number) as execute cu_numbers (2); select * from cu_kept order by 1; drop table cu_kept;
+create temp table cu_kept as execute {{cu_numbers|cu_none}};
+create function cu_second() returns text language plpgsql as $$ declare c refcursor; r record; begin open c for execute 'execute cu_numbers (3)'; fetch c into r; fetch c into r; return r.word; end $$;
+select cu_second();
+drop function cu_second;
+deallocate cu_numbers;

@@ -3,8 +3,6 @@ create table ms (a int primary key);
 -- differs: not-supported
 create table ms_child ({{a point|a money|a macaddr|a xml}}); drop table ms_child;
 -- differs: not-supported
-create materialized view ms_kept as table ms;
--- differs: not-supported
 {{create type ms_range as range (subtype = text); drop type ms_range|select pg_export_snapshot()|select * from ms tablesample system (50)}};
 select {{no_such_function(1)|1::no_such_type}};
 drop table ms cascade;

@@ -17,3 +17,8 @@ select g, (with recursive x (n) as (select {{1|g}} {{union|union all}} select n 
   from generate_series(1, 7) g order by g;
 select g, n from generate_series(1, 3) g, lateral (with recursive x (n) as (select 1 union all select n + 1 from x) select n + g as n from x limit {{2|g|4 - g}}) y order by 1, 2;
 drop table road;
+
+-- A whole row keeps its fields in the step and outside.
+create temp table notes as select * from (values (1, null), (2, 1)) v (id, parent);
+with recursive walk as (select n as note, 1 as depth from notes n where parent is null union all select c, depth + 1 from walk join notes c on c.parent = (walk.note).id) select (note).id, depth from walk order by 1;
+drop table notes;

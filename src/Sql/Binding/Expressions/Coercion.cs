@@ -91,8 +91,16 @@ internal static class Coercion
     {
         string failure = $"column \"{column.Name}\" is of type {TypeNames.Display(column.DeclaredType)} "
             + $"but expression is of type {TypeNames.Display(e.Type)}";
-        return DomainChecks.ConstrainStored(
-            context, ToStored(context, e, column.Type, column.TypeModifier, position, failure), column, position);
+        try
+        {
+            return DomainChecks.ConstrainStored(
+                context, ToStored(context, e, column.Type, column.TypeModifier, position, failure), column, position);
+        }
+        catch (DbException error) when (error.Message == failure)
+        {
+            // postgres.js prepares its statement again when an error names this routine.
+            throw new DbException(error.SqlState, failure, error.Detail, error.Hint, error.Position) { Routine = "transformAssignedExpr" };
+        }
     }
 
     /// <summary>Converts a value that will be stored in a column. A narrow integer column accepts every bigint.</summary>

@@ -46,7 +46,8 @@ internal static class FromBinder
         if (source.Name.Schema is null && target.FindCte(name) is { } cte)
         {
             cte.References++;
-            BoundRange cteRange = Ranges.Make(source, name, cte.Columns, i => cte.Query is BoundQuery query ? RecordOf(query, i) : null);
+            BoundRange cteRange = Ranges.Make(
+                source, name, cte.Columns, i => (cte.FirstTerm ?? cte.Query) is BoundQuery query ? RecordOf(query, i) : null);
             target.Add(cteRange, source.Position);
             return new BoundCteSource(cteRange, cte);
         }

@@ -3,6 +3,9 @@ namespace Picodata.Sql;
 /// <summary>The keys and grouping sets that have been collected for one SELECT.</summary>
 internal sealed class Grouping
 {
+    /// <summary>The primary keys that have made other columns of their tables usable.</summary>
+    public HashSet<TableIndex> PrimaryKeys { get; } = [];
+
     public List<BoundExpression> Keys { get; } = [];
 
     public List<IReadOnlyList<int>> Sets { get; set; } = [];

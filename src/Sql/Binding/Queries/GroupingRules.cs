@@ -82,6 +82,7 @@ internal static class GroupingRules
         if (leaf is BoundTableSource { Table.PrimaryIndex: { } primary }
             && primary.Parts.All(p => grouping.IsInAllSets(column.Range.ValueOf(p.Ordinal))))
         {
+            grouping.PrimaryKeys.Add(primary);
             int place = grouping.Add(column);
             grouping.Sets = grouping.Sets.ConvertAll(set => (IReadOnlyList<int>)[.. set, place]);
             return;

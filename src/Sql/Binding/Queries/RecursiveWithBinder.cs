@@ -73,6 +73,7 @@ internal static class RecursiveWithBinder
                 .. added.Select(column => new RangeColumn(column.Name, column.Type, IsHidden: true)),
             ],
             Materialized = true,
+            FirstTerm = first,
         };
         BoundCte cte = Declare();
         BoundQuery step = SetOperationBinder.BindSide(set.Right, inner);

@@ -54,6 +54,7 @@ internal static class SelectBinder
         if (isGrouped)
         {
             GroupingRules.Check(from, [.. targets.Select(t => t.Expression), .. outerAggregates.Select(a => a.Call)], having, grouping);
+            scope.Context.Uses.GroupingKeys.AddRange(scope.Context.IsInView ? [] : grouping.PrimaryKeys);
         }
 
         var select = new BoundSelect

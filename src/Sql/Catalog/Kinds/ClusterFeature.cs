@@ -101,6 +101,10 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature Extensions { get; } = new("recording an extension", Releases.V030);
 
+    public static ClusterFeature MaterializedViews { get; } = new("a materialized view", Releases.V030);
+
+    public static ClusterFeature PredefinedRoles { get; } = new("a predefined role", Releases.V030);
+
     public static ClusterFeature KeyImages { get; } = new("a unique key over jsonb or an array", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

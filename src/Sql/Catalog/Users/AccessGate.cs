@@ -129,7 +129,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         return right switch
         {
             AccessRight.Admin => false,
-            AccessRight.Backup => users.Holds(userId, Word(right), target.Type, 0),
+            AccessRight.Backup or AccessRight.Checkpoint => users.Holds(userId, Word(right), target.Type, 0),
             AccessRight.Own => Owns(users, userId, target),
             AccessRight.Self => userId == target.Id || Owns(users, userId, target) || Holds(users, userId, "alter", target),
             AccessRight.Refer => Owns(users, userId, target) || Holds(users, userId, "references", target),
@@ -170,6 +170,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         AccessRight.Refer => "references",
         AccessRight.Own => "own",
         AccessRight.Backup => "backup",
+        AccessRight.Checkpoint => "checkpoint",
         _ => "admin",
     };
 

@@ -11,7 +11,7 @@ internal enum AccessCommand
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, CreateTrigger, ChangeTriggers, Reference,
     Call, Grant,
     CreateDatabase, ConfigureCluster, Checkpoint, Backup, BackupTo, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
-    ResetStatistics,
+    ResetStatistics, Refresh,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
@@ -46,6 +46,9 @@ internal enum AccessRight
 
     /// <summary>The attribute BACKUP, which members of a role inherit.</summary>
     Backup,
+
+    /// <summary>Members of <c>pg_checkpoint</c> have it.</summary>
+    Checkpoint,
 
     /// <summary>Admin alone has it.</summary>
     Admin,
@@ -121,6 +124,7 @@ internal static class AccessRules
         new(AccessCommand.RenameIndex, AccessClass.Table, AccessRight.Alter),
         new(AccessCommand.DropIndex, AccessClass.Table, AccessRight.Drop),
         new(AccessCommand.ChangePolicies, AccessClass.Table, AccessRight.Own),
+        new(AccessCommand.Refresh, AccessClass.Table, AccessRight.Own),
         new(AccessCommand.Reference, AccessClass.Table, AccessRight.Refer),
 
         // who may make tables may make types; everybody may use them
@@ -160,7 +164,7 @@ internal static class AccessRules
         new(AccessCommand.CreateDatabase, AccessClass.Universe, AccessRight.Create),
         new(AccessCommand.GrantOnAll, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ConfigureCluster, AccessClass.Universe, AccessRight.Admin),
-        new(AccessCommand.Checkpoint, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.Checkpoint, AccessClass.Universe, AccessRight.Checkpoint),
         new(AccessCommand.Backup, AccessClass.Universe, AccessRight.Backup),
         new(AccessCommand.BackupTo, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Restore, AccessClass.Universe, AccessRight.Admin),
@@ -209,6 +213,9 @@ internal static class AccessRules
         [typeof(CommentStatement)] = [AccessCommand.Comment, AccessCommand.ChangeTriggers],
         [typeof(DropStatement)] = [AccessCommand.Drop, AccessCommand.DropIndex],
         [typeof(TruncateStatement)] = [AccessCommand.Truncate],
+        [typeof(RefreshStatement)] = [AccessCommand.Refresh],
+        [typeof(ReassignOwnedStatement)] = [AccessCommand.ChangeOwner, AccessCommand.Alter],
+        [typeof(DropOwnedStatement)] = [AccessCommand.Drop],
         [typeof(GrantStatement)] = [AccessCommand.Grant, AccessCommand.GrantOnAll, AccessCommand.Alter],
         [typeof(DefaultPrivilegesStatement)] = [AccessCommand.Grant],
         [typeof(CreateSchemaStatement)] = [AccessCommand.Create],

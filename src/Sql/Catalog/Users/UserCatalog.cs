@@ -91,14 +91,20 @@ internal sealed class UserCatalog
             byName[user.Name] = user;
         }
 
+        Users = [.. byId.Values];
+        Predefined = [.. PredefinedRoles.All.Where(role => byName.TryAdd(role.Name, role) && byId.TryAdd(role.Id, role))];
         Privileges = privileges.ToArray();
-        byGrantee = Privileges.ToLookup(privilege => privilege.GranteeId);
-        granted = [.. Privileges.Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
+        byGrantee = Privileges.Concat(PredefinedRoles.Privileges).ToLookup(privilege => privilege.GranteeId);
+        granted = [.. Privileges.Concat(PredefinedRoles.Privileges).Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
         Defaults = [.. Privileges.Where(DefaultPrivileges.Is)];
         HasColumnPrivileges = Privileges.Any(privilege => privilege.Column > 0);
     }
 
-    public IReadOnlyCollection<UserEntry> Users => byId.Values;
+    /// <summary>The stored users and roles.</summary>
+    public IReadOnlyCollection<UserEntry> Users { get; }
+
+    /// <summary>Those of <see cref="PredefinedRoles"/> that no stored role hides.</summary>
+    public IReadOnlyList<UserEntry> Predefined { get; }
 
     public IReadOnlyList<PrivilegeEntry> Privileges { get; }
 
@@ -174,6 +180,9 @@ internal sealed class UserCatalog
 
     /// <summary>Whether a role's rights are a user's own, without SET ROLE.</summary>
     public bool HasRightsOf(uint userId, uint roleId) => userId == Admin || userId == roleId || (granted.Contains(roleId) && Memberships(userId, inheritedOnly: true).Contains(roleId));
+
+    /// <summary>Whether a user may see the statements and statistics of another.</summary>
+    public bool SeesActivityOf(uint userId, uint otherId) => HasRightsOf(userId, otherId) || HasRightsOf(userId, PredefinedRoles.ReadAllStats);
 
     /// <summary>Whether granting <paramref name="role"/> to <paramref name="grantee"/> would make a role its own member.</summary>
     public bool WouldLoop(uint role, uint grantee) => role == grantee || Memberships(role, inheritedOnly: false).Contains(grantee);

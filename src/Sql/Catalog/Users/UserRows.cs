@@ -16,15 +16,23 @@ internal static class UserRows
         SystemRows.Of(user.Owner),
         SystemRows.Of(user.IsRole ? "role" : "user"));
 
-    public static void Put(Transaction transaction, PrivilegeEntry privilege, long schemaVersion) => SystemRows.Put(
-        transaction,
-        PicoSystemTables.Privilege,
-        SystemRows.Of(privilege.GrantorId),
-        SystemRows.Of(privilege.GranteeId),
-        SystemRows.Of(privilege.Word),
-        SystemRows.Of(privilege.ObjectType),
-        SystemRows.Of(privilege.ObjectId),
-        SystemRows.Of(schemaVersion));
+    public static void Put(Transaction transaction, PrivilegeEntry privilege, long schemaVersion)
+    {
+        if (PredefinedRoles.AreNamedIn(privilege))
+        {
+            MemberVersions.Require(transaction, ClusterFeature.PredefinedRoles);
+        }
+
+        SystemRows.Put(
+            transaction,
+            PicoSystemTables.Privilege,
+            SystemRows.Of(privilege.GrantorId),
+            SystemRows.Of(privilege.GranteeId),
+            SystemRows.Of(privilege.Word),
+            SystemRows.Of(privilege.ObjectType),
+            SystemRows.Of(privilege.ObjectId),
+            SystemRows.Of(schemaVersion));
+    }
 
     /// <summary>Sees what the running statement has written.</summary>
     public static bool Has(Transaction transaction, PrivilegeEntry privilege) => new SystemWriter(transaction).Lock(

@@ -57,7 +57,7 @@ internal sealed partial class AlterTable
         ReplaceLostKey();
         foreach (ViewDef view in grouping.ExceptBy(ViewDdl.Using(context, table, null).Select(view => view.Oid), view => view.Oid))
         {
-            context.Notice(SqlStates.SuccessfulCompletion, isCascade ? $"drop cascades to view {view.Name}" : throw DropDdl.Depends(what, $"view {view.Name} depends on {what}"));
+            DropDdl.AskForDependent(context, view, what, isCascade);
             DropDdl.Cascade(context, view);
         }
     }

@@ -23,7 +23,7 @@ internal sealed partial class AlterTable
     /// <summary>Runs all actions; gives the command tag.</summary>
     public static string Run(DdlContext context, AlterTableStatement statement)
     {
-        string kind = statement.Kind.ToString().ToUpperInvariant();
+        string kind = statement.Kind.Word().ToUpperInvariant();
         context.LockCatalog();
         if (statement.Kind == ObjectKind.Index || (context.Find(statement.Name) is null && context.Catalog.FindIndex(statement.Name.Schema, statement.Name.Name) is not null))
         {
@@ -38,6 +38,7 @@ internal sealed partial class AlterTable
             return "ALTER " + kind;
         }
 
+        MaterializedViewDdl.CheckAlter(relation, statement);
         context.Schema = relation is null ? context.Schema : context.Catalog.SchemaOf(relation);
         switch (relation)
         {

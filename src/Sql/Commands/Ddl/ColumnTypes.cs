@@ -58,7 +58,7 @@ internal static class ColumnTypes
 
         context.PutTable(table, table.Name, [.. table.Columns.Select(column => column.Ordinal == ordinal ? column with { Type = type } : column)]);
         context.Reload();
-        foreach (ViewDef view in ViewDdl.Using(context, table, ordinal))
+        foreach (ViewDef view in ViewDdl.Using(context, table, ordinal).Where(view => view.Table is null))
         {
             ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, ViewQueries.Retype(view, context.Catalog).Columns);
         }

@@ -16,8 +16,9 @@ internal static class CommentDdl
 
         switch (statement.Kind)
         {
-            case "table":
+            case "table" or "materialized view":
                 TableDef table = context.Table(statement.Name, AccessCommand.Comment);
+                MaterializedViewDdl.RequireKind(table, statement.Kind);
                 context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Comment = statement.Text });
                 return;
             case "schema" when context.MembersKnow(CatalogKind.Schema.Feature) && (!context.KnowsSchemasByNameOnly || context.Catalog.FindSchema(statement.Name.Name) is not null):
@@ -63,7 +64,7 @@ internal static class CommentDdl
     {
         switch (statement.Kind)
         {
-            case "view" or "sequence" or "materialized view":
+            case "view" or "sequence":
                 context.Gate.Require(AccessCommand.Comment, context.Find(statement.Name) ?? throw Missing(statement, SqlStates.UndefinedTable));
                 break;
             case "role" or "user":

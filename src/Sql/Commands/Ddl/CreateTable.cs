@@ -76,6 +76,20 @@ internal sealed class CreateTable
         return true;
     }
 
+    /// <summary>Turns CREATE TABLE AS into the statement that creates the empty table.</summary>
+    public static CreateTableStatement WithColumnsOf(CreateTableStatement create, IReadOnlyList<ResultColumn> results)
+    {
+        if (create.Columns.Count > results.Count)
+        {
+            throw new DbException(
+                SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[results.Count].Position);
+        }
+
+        IEnumerable<ColumnDefinition> definitions = results.Select((result, i) => new ColumnDefinition(
+            i < create.Columns.Count ? create.Columns[i].Name : result.Name, ColumnTypes.Written(result.Type, result.TypeModifier), []));
+        return create with { AsQuery = null, AsExecute = null, Columns = [.. definitions] };
+    }
+
     private void Run(uint id)
     {
         Check();

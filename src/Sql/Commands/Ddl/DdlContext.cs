@@ -206,7 +206,7 @@ internal sealed partial class DdlContext
                 throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position);
             case TableDef { IsSystem: true } or VirtualTableDef:
                 throw AccessGate.DeniedForAll(AccessGate.Word(AccessRules.Find(command, AccessClass.Table)!.Value), name.Name);
-            case TableDef table:
+            case TableDef table when table.Materialized is null || MaterializedViewDdl.Takes(command):
                 Gate.Require(command, table);
                 if (command != AccessCommand.Drop)
                 {
@@ -292,6 +292,11 @@ internal sealed partial class DdlContext
     public uint NewOwner(string name, int position)
     {
         UserEntry owner = Role(name, position);
+        if (PredefinedRoles.Has(owner.Id))
+        {
+            MemberVersions.Require(Transaction, ClusterFeature.PredefinedRoles);
+        }
+
         return User.Id == UserCatalog.Admin || State.Users.IsMember(User.Id, owner.Id) ? owner.Id
             : throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{owner.Name}\"", position: position);
     }

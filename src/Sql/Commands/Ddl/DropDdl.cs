@@ -20,7 +20,7 @@ internal static class DropDdl
         // partitions go with their parents; views that read others of the list go first
         Relation?[] named = [.. statement.Names.Select(context.Find)];
         IEnumerable<ObjectName> names = statement.Names.Where((_, i) => !PartitionDdl.IsBelowOneOf(context, named[i], named));
-        foreach (ObjectName name in names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
+        foreach (ObjectName name in names.OrderBy(name => context.Find(name)?.Query is { } view ? ViewDdl.Using(context, view, null).Count() : 0))
         {
             One(context, statement, name, named);
             context.Reload();
@@ -31,10 +31,7 @@ internal static class DropDdl
 
     private static string KindName(ObjectKind kind) => kind switch
     {
-        ObjectKind.Table => "table",
-        ObjectKind.View => "view",
-        ObjectKind.Index => "index",
-        ObjectKind.Sequence => "sequence",
+        ObjectKind.Table or ObjectKind.View or ObjectKind.MaterializedView or ObjectKind.Index or ObjectKind.Sequence => kind.Word(),
         _ => throw new DbException(SqlStates.FeatureNotSupported, $"DROP {kind.ToString().ToUpperInvariant()} is not supported"),
     };
 
@@ -56,7 +53,7 @@ internal static class DropDdl
 
         switch (statement.Kind, relation)
         {
-            case (ObjectKind.Table, TableDef):
+            case (ObjectKind.Table, TableDef { Materialized: null }) or (ObjectKind.MaterializedView, TableDef { Materialized: not null }):
                 DropTable(context, context.TableToChange(name, AccessCommand.Drop), statement.IsCascade, named);
                 return;
             case (ObjectKind.View, ViewDef view):
@@ -70,7 +67,9 @@ internal static class DropDdl
             case (_, VirtualTableDef):
                 throw AccessGate.DeniedForAll("drop", name.Name);
             default:
-                throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a {KindName(statement.Kind)}", position: name.Position);
+                throw new DbException(
+                    SqlStates.WrongObjectType, $"\"{name.Name}\" is not a {KindName(statement.Kind)}",
+                    hint: $"Use DROP {relation.Word.ToUpperInvariant()} to remove a {relation.Word}.", position: name.Position);
         }
     }
 
@@ -121,7 +120,7 @@ internal static class DropDdl
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         KeyDependents.DropOfTable(context, table, isCascade);
-        DropDependents(context, table, isCascade, "table");
+        DropDependents(context, table, isCascade, table.Word);
         context.NeedRows(table, dropsRows: true);
         context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
         foreach (SequenceDef sequence in OwnedBy(context, table))
@@ -152,6 +151,18 @@ internal static class DropDdl
 
     public static void DropView(DdlContext context, ViewDef view, bool isCascade)
     {
+        if (view.Table is { } stored)
+        {
+            // It may have gone with another dependent of the same statement.
+            context.Reload();
+            if (context.Catalog.FindTableBySpace(stored.SpaceId) is { } table)
+            {
+                DropTable(context, table, isCascade, [table]);
+            }
+
+            return;
+        }
+
         DropDependents(context, view, isCascade, "view");
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.StoredName)));
         context.DeleteName(view.Oid);
@@ -172,18 +183,18 @@ internal static class DropDdl
         string what = ordinal is { } column ? $"column {relation.Columns[column].Name} of {kind} {relation.Name}" : $"{kind} {relation.Name}";
         foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
         {
-            if (!isCascade)
-            {
-                throw Depends(what, $"view {view.Name} depends on {what}");
-            }
-
-            context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to view {view.Name}");
+            AskForDependent(context, view, what, isCascade);
             DropView(context, view, true);
         }
 
         PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
         TriggerDdl.DropDependents(context, relation, isCascade, what, ordinal);
     }
+
+    /// <summary>Tells the client that a view goes with a dropped object; 2BP01 without CASCADE.</summary>
+    public static void AskForDependent(DdlContext context, ViewDef view, string what, bool isCascade) => context.Notice(
+        SqlStates.SuccessfulCompletion,
+        isCascade ? $"drop cascades to {view.Word} {view.Name}" : throw Depends(what, $"{view.Word} {view.Name} depends on {what}"));
 
     /// <summary>2BP01.</summary>
     public static DbException Depends(string what, string detail) =>

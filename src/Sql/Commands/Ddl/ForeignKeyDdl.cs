@@ -41,7 +41,7 @@ internal static class ForeignKeyDdl
     /// <summary>The parent, for a user with REFERENCES on it or on the columns of the key.</summary>
     private static TableDef Referenced(DdlContext context, ForeignKeyTarget target)
     {
-        if (context.Find(target.Table) is not TableDef { IsSystem: false } parent
+        if (context.Find(target.Table) is not TableDef { IsSystem: false, Materialized: null } parent
             || !AccessGate.MayColumns(context.Gate.Users, context.User.Id, AccessCommand.Reference, AccessObject.Of(parent), []))
         {
             return context.Table(target.Table, AccessCommand.Reference);

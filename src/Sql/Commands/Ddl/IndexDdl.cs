@@ -121,7 +121,8 @@ internal static class IndexDdl
         }
 
         bool isMissing = statement.Kind == ObjectKind.Index ? catalog.FindIndex(name.Schema, name.Name) is null
-            : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name) is not { Kind: RelationKind.Table };
+            : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name)
+                is not { Kind: RelationKind.Table or RelationKind.MaterializedView };
         return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position)
             : [.. from table in catalog.Relations.OfType<TableDef>() from index in table.ComputedIndexes where IsMeant(table, index) select (table, index)];
 

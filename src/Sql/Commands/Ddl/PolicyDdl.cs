@@ -175,6 +175,22 @@ internal static class PolicyDdl
 
     // ---- rows
 
+    /// <summary>Takes roles out of the database's policies. A policy that is left without a role is dropped.</summary>
+    public static void RemoveRoles(DdlContext context, IReadOnlySet<uint> roles)
+    {
+        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>()
+            .Where(table => table.RowSecurity.Policies.Any(policy => roles.Overlaps(policy.Roles))))
+        {
+            IEnumerable<PolicyDef> kept = table.RowSecurity.Policies
+                .Select(policy => policy with { Roles = [.. policy.Roles.Except(roles)] }).Where(policy => policy.Roles.Count > 0);
+            context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+            Put(context, table, table.RowSecurity with { Policies = [.. kept] });
+            context.Audit(
+                $"change_{CatalogKind.Policy.AuditName}", AuditSeverity.High, $"removed roles from the policies of table `{table.Name}`",
+                ("table", table.Name));
+        }
+    }
+
     private static TableDef Begin(DdlContext context, ObjectName name)
     {
         TableDef table = context.TableToChange(name, AccessCommand.ChangePolicies);

@@ -41,12 +41,15 @@ internal static class RoutineDdl
         context.Audit(CatalogKind.Procedure, "create", "created", name);
     }
 
+    public static void GiveAway(DdlContext context, RoutineDef routine, OwnerAction owner) =>
+        Put(context, routine with { Owner = context.NewOwner(owner, AccessObject.Of(routine)) });
+
     /// <summary>RENAME TO and OWNER TO; 0A000 for the rest, which its row has no place for.</summary>
     public static void Alter(DdlContext context, RoutineDef routine, AlterFunctionStatement statement)
     {
         if (statement.Action is OwnerAction owner)
         {
-            Put(context, routine with { Owner = context.NewOwner(owner, AccessObject.Of(routine)) });
+            GiveAway(context, routine, owner);
             return;
         }
 

@@ -11,11 +11,11 @@ internal static class SequenceDependents
     public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, Func<TableDef, bool>? isDropped = null)
     {
         string what = $"sequence {sequence.Name}";
-        foreach (uint oid in context.Catalog.Relations.Where(relation => relation is ViewDef view && Names(context, view.Text, sequence)).Select(view => view.Oid).ToArray())
+        foreach (uint oid in context.Catalog.StoredQueries.Where(view => Names(context, view.Text, sequence)).Select(view => view.Oid).ToArray())
         {
             if (context.Catalog.FindRelation(oid) is { } view)
             {
-                Ask($"view {view.Name}", isCascade);
+                Ask($"{view.Word} {view.Name}", isCascade);
                 DropDdl.Cascade(context, view);
                 context.Reload();
             }

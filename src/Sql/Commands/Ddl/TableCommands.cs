@@ -16,34 +16,21 @@ internal sealed class TableCommands(
         ddl.RunAsync(create, "CREATE TABLE", context => Create(context, create));
 
     public async ValueTask<string> CreateAsAsync(
-        CreateTableStatement create, Query query, VariableBindings? variables = null, Datum[]? values = null)
+        CreateTableStatement create, Query query, VariableBindings? variables = null, Datum[]? values = null, SqlType?[]? types = null)
     {
-        IReadOnlyList<ResultColumn> columns = new Binder(transaction.Catalog.Catalog, FunctionTable.BuiltIn, evaluation, null,
+        IReadOnlyList<ResultColumn> columns = new Binder(transaction.Catalog.Catalog, FunctionTable.BuiltIn, evaluation, types,
             new BindOptions { Variables = variables }).Bind(new QueryStatement(query)).ResultColumns!;
-        if (create.Columns.Count > columns.Count)
-        {
-            throw new DbException(
-                SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[columns.Count].Position);
-        }
-
-        var definitions = new List<ColumnDefinition>();
-        for (int i = 0; i < columns.Count; i++)
-        {
-            TypeName written = ColumnTypes.Written(columns[i].Type, columns[i].TypeModifier);
-            definitions.Add(new ColumnDefinition(i < create.Columns.Count ? create.Columns[i].Name : columns[i].Name, written, []));
-        }
-
+        CreateTableStatement typed = CreateTable.WithColumnsOf(create, columns);
         TableDef? made = null;
-        await ddl.RunAsync(create, "",
-            context => made = Create(context, create with { AsQuery = null, Columns = definitions }, isFilled: true)).ConfigureAwait(false);
+        await ddl.RunAsync(create, "", context => made = Create(context, typed, isFilled: true)).ConfigureAwait(false);
         if (made is null || create.WithNoData)
         {
             return "CREATE TABLE AS";
         }
 
         var fill = new InsertStatement(new ObjectName([made.Schema, made.Name]), null, [], query) { NewTable = made.Oid };
-        UtilityResult inserted =
-            await runner.CollectAsync(new PlannedStatement(fill, [], null) { Variables = variables }, values ?? []).ConfigureAwait(false);
+        var planned = new PlannedStatement(fill, types ?? [], null) { Variables = variables };
+        UtilityResult inserted = await runner.CollectAsync(planned, values ?? []).ConfigureAwait(false);
         return "SELECT " + inserted.Tag["INSERT 0 ".Length..];
     }
 

@@ -11,11 +11,6 @@ internal static class ViewDdl
 {
     public static void Create(DdlContext context, CreateViewStatement statement)
     {
-        if (statement.IsMaterialized)
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "materialized views are not supported", position: statement.Position);
-        }
-
         string name = DdlContext.NewName(statement.Name);
         context.SchemaForNew(statement.Name, CatalogKind.View, statement.IsTemporary || ReadsTemporary(context, statement));
         context.LockCatalog();
@@ -32,13 +27,7 @@ internal static class ViewDdl
         }
 
         List<ColumnDef> columns = Columns(context, statement);
-        string text = context.Keep(WithoutStars(context, statement.QueryText));
-        if (context.Catalog.Path.Named.Any(schema => schema.Name != "public"))
-        {
-            // a function is kept with the first schema that has its name, whatever its arguments are: what then means nothing is refused now
-            context.BinderOfTexts().Bind(new QueryStatement(SqlParser.ParseQuery(text)));
-        }
-
+        string text = TextToKeep(context, statement.QueryText);
         if (existing is ViewDef old)
         {
             context.Gate.Require(AccessCommand.Replace, old);
@@ -56,10 +45,26 @@ internal static class ViewDdl
         context.Audit(CatalogKind.View, existing is null ? "create" : "change", existing is null ? "created" : "replaced", name);
     }
 
+    /// <summary>A query in the form in which the catalog stores it.</summary>
+    public static string TextToKeep(DdlContext context, string query)
+    {
+        string text = context.Keep(WithoutStars(context, query));
+        if (context.Catalog.Path.Named.Any(schema => schema.Name != "public"))
+        {
+            // a function is kept with the first schema that has its name, whatever its arguments are: what then means nothing is refused now
+            context.BinderOfTexts().Bind(new QueryStatement(SqlParser.ParseQuery(text)));
+        }
+
+        return text;
+    }
+
+    public static bool NamesTemporary(DdlContext context, string query) =>
+        context.Catalog.Path.Temporary is { } own && TextNames.In(query).Any(name => TextNames.Resolve(context.Catalog, name) == own);
+
     /// <summary>A view cannot outlast what it reads.</summary>
     private static bool ReadsTemporary(DdlContext context, CreateViewStatement statement)
     {
-        if (context.Catalog.Path.Temporary is not { } own || !TextNames.In(statement.QueryText).Any(name => TextNames.Resolve(context.Catalog, name) == own))
+        if (!NamesTemporary(context, statement.QueryText))
         {
             return false;
         }
@@ -79,7 +84,7 @@ internal static class ViewDdl
     }
 
     /// <summary>Views that use a column of a table, or the table when <paramref name="ordinal"/> is null.</summary>
-    public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) => context.Catalog.Relations.OfType<ViewDef>().Where(view =>
+    public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) => context.Catalog.StoredQueries.Where(view =>
         view.Oid != relation.Oid && ViewQueries.TryBind(context.BinderOfTexts(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
         && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
 
@@ -113,6 +118,19 @@ internal static class ViewDdl
         }
 
         context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(stored)), ViewRow.Write(id, stored, owner, text, columns, old?.Options ?? ViewOptions.None));
+    }
+
+    /// <summary>Replaces the query of a view or a materialized view with one that gives the same columns.</summary>
+    public static void PutText(DdlContext context, ViewDef view, string text)
+    {
+        if (view.Table is { Materialized: { } materialized } table)
+        {
+            MaterializedViewDdl.Put(context, table, materialized with { Text = text });
+        }
+        else
+        {
+            Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, text, view.Columns);
+        }
     }
 
     public static void PutOptions(DdlContext context, ViewDef view, ViewOptions options)
@@ -156,7 +174,7 @@ internal static class ViewDdl
     {
         foreach ((ViewDef view, IReadOnlyList<NamedSource> sources) in readers)
         {
-            Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, WithName(view.Text, sources, newName), view.Columns);
+            PutText(context, view, WithName(view.Text, sources, newName));
         }
     }
 
@@ -164,7 +182,7 @@ internal static class ViewDdl
     public static IReadOnlyList<(ViewDef View, IReadOnlyList<NamedSource> Sources)> Naming(DdlContext context, Relation relation)
     {
         var found = new List<(ViewDef, IReadOnlyList<NamedSource>)>();
-        foreach (ViewDef view in context.Catalog.Relations.OfType<ViewDef>())
+        foreach (ViewDef view in context.Catalog.StoredQueries)
         {
             var options = new BindOptions { Sources = [] };
             Binder binder = context.BinderOfTexts(options);

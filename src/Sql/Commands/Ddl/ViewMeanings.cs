@@ -16,7 +16,7 @@ internal static class ViewMeanings
         string written = relation.Name.Replace("\"", "\"\"", StringComparison.Ordinal);
         Reader[] readers =
         [
-            .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid)
+            .. context.Catalog.StoredQueries
                 .Where(view => view.Text.Contains(written, StringComparison.OrdinalIgnoreCase) || view.Text.Contains("u&", StringComparison.OrdinalIgnoreCase))
                 .Select(view => Read(context, view, relation)).OfType<Reader>().Where(reader => reader.Sources.Length > 0),
         ];
@@ -27,8 +27,7 @@ internal static class ViewMeanings
             context.Reload();
             if (reader.Used.Contains(renamed) || Read(context, reader.View, relation)?.Meaning.SequenceEqual(reader.Meaning) != true)
             {
-                ViewDef view = reader.View;
-                ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, WithSubqueries(reader), view.Columns);
+                ViewDdl.PutText(context, reader.View, WithSubqueries(reader));
             }
         }
 

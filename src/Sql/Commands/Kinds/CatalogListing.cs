@@ -31,6 +31,17 @@ internal sealed class CatalogListing
     public static IReadOnlyList<CatalogObject> Of(CatalogSnapshot catalog, IReadOnlySet<uint> oids) =>
         new CatalogListing(catalog, oids).objects;
 
+    /// <summary>A database, its schemas, their members, and the parts of all these.</summary>
+    public static IEnumerable<CatalogObject> In(CatalogState state, DatabaseDef database)
+    {
+        IReadOnlyList<CatalogObject> all = Of(state);
+        HashSet<uint> oids =
+        [
+            database.Oid, .. all.Where(one => (one.Schema ?? one.Definition as SchemaDef)?.Database == database.Oid).Select(one => one.Oid),
+        ];
+        return all.Where(one => one.Kind.Scope != KindScope.Cluster && oids.Contains(one.Oid));
+    }
+
     /// <summary>
     /// The object that defines a type: an array has that of its elements, a row type its relation. 0 for a built-in type.
     /// </summary>

@@ -22,5 +22,19 @@ public sealed record CatalogObject(CatalogKind Kind, string Name)
     /// <summary>The oids of the tables, types and functions that its definition holds.</summary>
     internal IReadOnlyList<uint> Uses { get; init; } = [];
 
+    /// <summary>Null for a part that belongs to its object's owner. A kind that is not listed here counts as admin's.</summary>
+    internal uint? Owner => Definition switch
+    {
+        PrivilegeEntry entry when DefaultPrivileges.Is(entry) => DefaultPrivileges.OwnerOf(entry),
+        _ when Kind.Scope != KindScope.Whole => null,
+        DatabaseDef database => database.Owner,
+        SchemaDef schema => schema.Owner,
+        Relation relation => relation.Owner,
+        StoredFunction function => function.Owner,
+        RoutineDef procedure => procedure.Owner,
+        UserType type => type.Row.Owner,
+        _ => UserCatalog.Admin,
+    };
+
     public override string ToString() => $"{Kind} {Name}";
 }

@@ -61,7 +61,7 @@ internal sealed class TableKindRules : RelationKindRules<TableDef>
     protected override CatalogObject Add(CatalogListing listing, TableDef table)
     {
         CatalogKind kind = table.PartitionLink is null ? CatalogKind.Table : CatalogKind.Partition;
-        CatalogObject whole = Add(listing, table, kind, [.. table.PartitionKey?.Texts ?? []]);
+        CatalogObject whole = Add(listing, table, kind, [.. table.PartitionKey?.Texts ?? [], table.Materialized?.Text]);
         listing.AddColumns(whole, table.Columns);
         foreach (TableIndex index in table.AllIndexes)
         {

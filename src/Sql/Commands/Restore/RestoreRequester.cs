@@ -52,9 +52,9 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
     /// <summary>Describes something in a database that the user could not have created; null if there is nothing.</summary>
     public string? FindObstacle(CatalogState state, DatabaseDef database)
     {
-        foreach (CatalogObject one in ObjectsIn(state, database))
+        foreach (CatalogObject one in CatalogListing.In(state, database))
         {
-            if (OwnerOf(one) is { } owner && !ActsFor(owner))
+            if (one.Owner is { } owner && !ActsFor(owner))
             {
                 return $"{one} belongs to {state.Users.Find(owner)?.Name ?? "another user"}";
             }
@@ -72,31 +72,6 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
     private static DbException Denied(string message) =>
         new(SqlStates.InsufficientPrivilege, message, hint: "the administrator can restore any database with `picodata restore`");
 
-    /// <summary>The database, its schemas, their members, and the parts of all these.</summary>
-    private static IEnumerable<CatalogObject> ObjectsIn(CatalogState state, DatabaseDef database)
-    {
-        IReadOnlyList<CatalogObject> all = CatalogListing.Of(state);
-        HashSet<uint> oids =
-        [
-            database.Oid, .. all.Where(one => (one.Schema ?? one.Definition as SchemaDef)?.Database == database.Oid).Select(one => one.Oid),
-        ];
-        return all.Where(one => one.Kind.Scope != KindScope.Cluster && oids.Contains(one.Oid));
-    }
-
-    /// <summary>Null for a part that belongs to its object's owner. A kind that is not listed here counts as admin's.</summary>
-    private static uint? OwnerOf(CatalogObject one) => one.Definition switch
-    {
-        PrivilegeEntry entry when DefaultPrivileges.Is(entry) => DefaultPrivileges.OwnerOf(entry),
-        _ when one.Kind.Scope != KindScope.Whole => null,
-        DatabaseDef database => database.Owner,
-        SchemaDef schema => schema.Owner,
-        Relation relation => relation.Owner,
-        StoredFunction function => function.Owner,
-        RoutineDef procedure => procedure.Owner,
-        UserType type => type.Row.Owner,
-        _ => UserCatalog.Admin,
-    };
-
     private static IEnumerable<string> SettingsOf(CatalogObject one) => one.Definition switch
     {
         DatabaseDef database => database.Settings.Keys,
@@ -108,9 +83,9 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
     private bool WasGivenAway(CatalogState past, DatabaseDef source)
     {
         Namespaces now = present.Catalog.Namespaces;
-        HashSet<uint> tables = [.. ObjectsIn(past, source).Where(one => one.Kind == CatalogKind.Table).Select(one => one.Oid)];
+        HashSet<uint> tables = [.. CatalogListing.In(past, source).Where(one => one.Kind == CatalogKind.Table).Select(one => one.Oid)];
         return (now.FindDatabase(source.Oid) is { } same && same.Name == source.Name && !ActsFor(same.Owner))
             || CatalogListing.Of(present).Any(one => one.Kind == CatalogKind.Table && tables.Contains(one.Oid)
-                && !(ActsFor(OwnerOf(one)!.Value) && ActsFor(now.FindDatabase(one.Schema!.Database)!.Owner)));
+                && !(ActsFor(one.Owner!.Value) && ActsFor(now.FindDatabase(one.Schema!.Database)!.Owner)));
     }
 }

@@ -78,6 +78,7 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
             PrimaryKeyName = extras.PrimaryKeyName is null ? null : restored.IndexNames[0],
             Checks = [.. extras.Checks.Select(check => check with { Text = OverColumns(check.Text) })],
             Indexes = extras.Indexes.ToImmutableSortedDictionary(index => index.Key, index => Options(index.Key, index.Value)),
+            Materialized = extras.Materialized is { } view ? view with { Text = places.Text(view.Text) } : null,
             ForeignKeys = [],
             Security = extras.Security with { Policies = [] },
             PartitionKey = extras.PartitionKey?.WithTexts(OverColumns),

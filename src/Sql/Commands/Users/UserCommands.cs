@@ -85,9 +85,13 @@ internal sealed class UserCommands(
             Unlock = instance.Logins.Unlock,
             Audit = context.Audit,
         };
-        return statement is DefaultPrivilegesStatement defaults
-            ? DefaultPrivilegeDdl.Alter(context, users, defaults)
-            : UserStatements.Execute(users, statement);
+        return statement switch
+        {
+            DefaultPrivilegesStatement defaults => DefaultPrivilegeDdl.Alter(context, users, defaults),
+            ReassignOwnedStatement reassign => ReassignOwned.Run(context, users, reassign),
+            DropOwnedStatement drop => DropOwned.Run(context, users, drop),
+            _ => UserStatements.Execute(users, statement),
+        };
     }
 
     private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)

@@ -118,9 +118,15 @@ internal static class UserStatements
     private static string Create(UserStatementContext context, CreateUserStatement create)
     {
         context.Gate.RequireCreate(create.IsRole ? AccessClass.Role : AccessClass.User, create.Name);
-        if (context.Users.Find(create.Name) is not null)
+        if (context.Users.Find(create.Name) is { } existing)
         {
-            if (!create.IfNotExists)
+            // Scripts for earlier releases create the predefined roles themselves.
+            if (PredefinedRoles.Has(existing.Id) && (!create.IsRole || create.Options.CanLogin == true))
+            {
+                throw PredefinedRoles.Reserved(existing);
+            }
+
+            if (!create.IfNotExists && !PredefinedRoles.Has(existing.Id))
             {
                 throw new DbException(SqlStates.DuplicateObject, $"role \"{create.Name}\" already exists");
             }
@@ -166,6 +172,11 @@ internal static class UserStatements
     {
         UserEntry user = context.Users.Get(alter.Name, alter.Position);
         CheckMayAlter(context, alter, user);
+        if (PredefinedRoles.Has(user.Id))
+        {
+            throw PredefinedRoles.Reserved(user);
+        }
+
         if (alter.SetParameter is { } parameter)
         {
             RoleOptions.ApplySetting(context, user, parameter, alter.ParameterValue);
@@ -281,7 +292,9 @@ internal static class UserStatements
             context.Gate.Require(AccessCommand.Drop, AccessObject.Of(user));
             if (user.Id < UserCatalog.FirstId)
             {
-                throw new DbException(SqlStates.InsufficientPrivilege, $"dropping '{user.Name}' is not allowed: it is built in");
+                throw new DbException(
+                    PredefinedRoles.Has(user.Id) ? SqlStates.DependentObjectsStillExist : SqlStates.InsufficientPrivilege,
+                    $"dropping '{user.Name}' is not allowed: it is built in");
             }
 
             if (user.Id == context.ActorId || user.Id == context.LoginId)

@@ -74,8 +74,17 @@ internal sealed class RoutineHost(
 
     public void OpenCursor(string name, PlannedStatement declare, Datum[] parameters)
     {
-        Wait(commands.Value.Cursors.DeclareAsync(
-            (DeclareCursorStatement)declare.Statement with { Name = name }, declare.Variables!.Source, [], parameters, declare));
+        DeclareCursorStatement named = (DeclareCursorStatement)declare.Statement with { Name = name };
+        string source = declare.Variables!.Source;
+        if (named.Query is ExecuteStatement execute)
+        {
+            (QueryStatement query, SqlType?[] types, Datum[] values) = commands.Value.Prepared.QueryOf(execute);
+            Wait(commands.Value.Cursors.DeclareAsync(named with { Query = query }, source, types, values));
+        }
+        else
+        {
+            Wait(commands.Value.Cursors.DeclareAsync(named, source, [], parameters, declare));
+        }
     }
 
     public void Notify(Notice notice) => notices.Raise(notice, engine.Parameters.StatementMemoryLimit);
@@ -194,7 +203,7 @@ internal sealed class RoutineHost(
                         declare, planned.Variables!.Source, [], parameters, planned).ConfigureAwait(false));
             case FetchStatement fetch:
                 return InMemory(commands.Value.Cursors.Fetch(fetch));
-            case CreateTableStatement { AsQuery: { } query } create:
+            case CreateTableStatement { AsQuery: { } query, ViewText: null } create:
                 return UtilityResult.Of(
                     await commands.Value.Ddl.Tables.CreateAsAsync(create, query, planned.Variables, parameters).ConfigureAwait(false));
             case TransactionStatement or CopyStatement or BackupStatement:

@@ -108,7 +108,8 @@ internal sealed class StatementRights(
 
     public void CheckMayEnd(ISessionLogin other)
     {
-        if (Actor.Id != UserCatalog.Admin && other.UserId != Actor.Id)
+        bool maySignal = other.UserId != UserCatalog.Admin && transaction.Users.HasRightsOf(Actor.Id, PredefinedRoles.SignalBackend);
+        if (Actor.Id != UserCatalog.Admin && other.UserId != Actor.Id && !maySignal)
         {
             throw new DbException(SqlStates.InsufficientPrivilege, "must be admin or the same user to end another session's work");
         }

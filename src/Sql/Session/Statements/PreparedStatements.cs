@@ -119,6 +119,12 @@ internal sealed class PreparedStatements(
 
     public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute).Planned;
 
+    /// <summary>The query that EXECUTE stands for inside another statement, with its arguments; 42809 for other statements.</summary>
+    public (QueryStatement Query, SqlType?[] Types, Datum[] Values) QueryOf(ExecuteStatement execute) =>
+        WithCurrentTypes(Find(execute)) is { Planned.Statement: QueryStatement select } prepared
+            ? (select, [.. prepared.ParameterTypes], ArgumentsOf(execute))
+            : throw new DbException(SqlStates.WrongObjectType, "prepared statement is not a SELECT");
+
     public Datum[] ArgumentsOf(ExecuteStatement execute) =>
         Arguments(execute.Arguments, Find(execute).ParameterTypes, $"prepared statement \"{execute.Name}\"");
 

@@ -54,7 +54,7 @@ internal sealed class SystemAccess(
         get
         {
             UserCatalog users = transaction.Users;
-            return [.. users.Users.Select(entry => new RoleEntry(
+            return [.. users.Users.Concat(users.Predefined).Select(entry => new RoleEntry(
                 entry.Id, entry.Name, !entry.IsRole && users.MayLogin(entry.Id), entry.Id == UserCatalog.Admin,
                 users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
@@ -169,8 +169,9 @@ internal sealed class SystemAccess(
         }
 
         rights.CheckMayEnd(session.Login);
-        session.Login.End(new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
-        return true;
+        var reason = new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command");
+        session.Login.End(reason);
+        return processId == login.ProcessId ? throw reason : true;
     }
 
     IReadOnlyCollection<RecoverySpan> ISystemAccess.RecoveryWindow => engine.Options.RecoveryWindow?.Invoke() ?? [];

@@ -103,6 +103,7 @@ internal static class PartitionDdl
     {
         Partition parent = Partitioned(context, named);
         TableDef table = context.Table(attach.Partition, AccessCommand.Alter);
+        MaterializedViewDdl.RequireKind(table, "table");
         BoundClause clause = attach.Bound ?? throw new DbException(SqlStates.SyntaxError, "ATTACH PARTITION needs FOR VALUES or DEFAULT", position: attach.Position);
         KeyDependents.Lock(context, table);
         KeyDependents.RequireNoneWaiting(context, table, "ALTER TABLE");

@@ -33,8 +33,7 @@ internal static class FunctionChanges
 
                 break;
             case OwnerAction owner:
-                FunctionDdl.Put(context, function with { Owner = context.NewOwner(owner, function.AsObject) });
-                context.Audit(function.Kind, "change", "gave away", function.Name);
+                GiveAway(context, function, owner);
                 break;
             default:
                 context.Gate.Require(AccessCommand.Replace, function.AsObject);
@@ -44,6 +43,12 @@ internal static class FunctionChanges
         }
 
         return tag;
+    }
+
+    public static void GiveAway(DdlContext context, StoredFunction function, OwnerAction owner)
+    {
+        FunctionDdl.Put(context, function with { Owner = context.NewOwner(owner, function.AsObject) });
+        context.Audit(function.Kind, "change", "gave away", function.Name);
     }
 
     public static void Comment(DdlContext context, CommentStatement statement)

@@ -11,7 +11,7 @@ internal sealed class RelationMembers : ISchemaMembers
     public IEnumerable<SchemaMember> In(CatalogSnapshot catalog, uint schemaOid) =>
         catalog.Relations.Where(relation => relation.SchemaOid == schemaOid && relation is not SequenceDef { OwnerTableOid: not 0 })
             .OrderBy(relation => relation.Oid)
-            .Select(relation => new SchemaMember(relation.Kind.ToString().ToLowerInvariant(), relation.Oid, catalog.Written(relation)));
+            .Select(relation => new SchemaMember(relation.Word, relation.Oid, catalog.Written(relation)));
 
     public void Drop(DdlContext context, SchemaMember member) => DropDdl.Cascade(context, context.Catalog.FindRelation(member.Oid)!);
 
@@ -21,7 +21,7 @@ internal sealed class RelationMembers : ISchemaMembers
         {
             if (relation is ViewDef view && reword(view.Text) is var text && text != view.Text)
             {
-                ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, text, view.Columns);
+                ViewDdl.PutText(context, view, text);
             }
             else if (relation is TableDef { IsSystem: false } table)
             {
@@ -101,6 +101,7 @@ internal sealed class RelationMembers : ISchemaMembers
         ColumnDef[] columns = [.. table.Columns.Select(column => column with { DefaultText = Changed(column.DefaultText), GeneratedText = Changed(column.GeneratedText) })];
         extras = extras with
         {
+            Materialized = extras.Materialized is { } view ? view with { Text = Changed(view.Text)! } : null,
             Checks = [.. extras.Checks.Select(check => check with { Text = Changed(check.Text)! })],
             Indexes = extras.Indexes.SetItems(extras.Indexes.Select(
                 index => KeyValuePair.Create(index.Key, index.Value with { Definition = index.Value.Definition?.WithTexts(text => Changed(text)!) }))),

@@ -16,7 +16,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
         StackGuard.Check();
         return [
             .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
-            .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid).Select(view => OfView(context, view)),
+            .. context.Catalog.StoredQueries.Select(view => OfView(context, view)),
             .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
             .. FunctionMembers.Texts(context),
         ];
@@ -138,13 +138,13 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
         where T : class => [.. items.Select(item => isMeant(item) ? change(item) : item).OfType<T>()];
 
     private static StoredText OfView(DdlContext context, ViewDef view) => new(
-        $"view {view.Name}", view.Text,
+        $"{view.Word} {view.Name}", view.Text,
         binder =>
         {
             IReadOnlyList<ResultColumn> results = binder.Bind(new QueryStatement(SqlParser.ParseQuery(view.Text))).ResultColumns!;
             if (!results.Select(column => NarrowIntegers.Wide(column.Type)).SequenceEqual(view.Columns.Select(column => NarrowIntegers.Wide(column.Type))))
             {
-                throw new DbException(SqlStates.InvalidTableDefinition, $"view {view.Name} would have different columns");
+                throw new DbException(SqlStates.InvalidTableDefinition, $"{view.Word} {view.Name} would have different columns");
             }
         },
         changed =>
@@ -155,7 +155,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
             }
             else
             {
-                ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, changed, view.Columns);
+                ViewDdl.PutText(context, view, changed);
             }
         });
 

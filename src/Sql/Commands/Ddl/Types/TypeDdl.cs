@@ -179,7 +179,7 @@ internal static class TypeDdl
 
     private static AccessObject AccessOf(UserType type) => new(AccessClass.Type, type.Type.Oid, type.DisplayName, type.Row.Owner);
 
-    private static void Alter(DdlContext context, UserType type, AlterAction action)
+    public static void Alter(DdlContext context, UserType type, AlterAction action)
     {
         switch (action)
         {

@@ -37,7 +37,8 @@ internal static class TypeDependents
     private static IEnumerable<(string What, Action Drop)> Of(DdlContext context, UserType type)
     {
         StackGuard.Check();
-        foreach ((TableDef table, ColumnDef column) in Columns(context.Catalog, type).Where(found => IsIt(found.Column.DeclaredType)))
+        foreach ((TableDef table, ColumnDef column) in Columns(context.Catalog, type)
+            .Where(found => found.Table.Materialized is null && IsIt(found.Column.DeclaredType)))
         {
             yield return ($"column {column.Name} of table {table.Name}", () => AlterTable.DropColumn(context, table, column.Name));
         }
@@ -55,9 +56,9 @@ internal static class TypeDependents
             }
         }
 
-        foreach (ViewDef view in context.Catalog.Relations.OfType<ViewDef>().Where(view => view.Columns.Any(column => IsIt(column.Type))))
+        foreach (ViewDef view in context.Catalog.StoredQueries.Where(view => view.Columns.Any(column => IsIt(column.DeclaredType))))
         {
-            yield return ($"view {view.Name}", () => DropDdl.DropView(context, view, isCascade: true));
+            yield return ($"{view.Word} {view.Name}", () => DropDdl.DropView(context, view, isCascade: true));
         }
 
         foreach ((string What, Action Drop) function in FunctionChanges.OfType(context, type.Type))
