@@ -33,6 +33,7 @@ public static class SqlStates
     public const string ZeroLengthCharacterString = "2200F";
     public const string SequenceGeneratorLimitExceeded = "2200H";
     public const string SubstringError = "22011";
+    public const string InvalidXmlContent = "2200N";
     public const string DivisionByZero = "22012";
     public const string InvalidPrecedingOrFollowingSize = "22013";
     public const string InvalidArgumentForNtileFunction = "22014";

@@ -50,8 +50,13 @@ public sealed partial class SqlType
     /// <summary>text, varchar, bpchar, name: values are strings and compare as strings.</summary>
     public bool IsString => Category == 'S' && Kind == DatumKind.Text;
 
-    /// <summary>PostgreSQL has this type, or its elements' type, in an extension. A user's type of the same name comes first.</summary>
+    /// <summary>PostgreSQL has this type, or its elements' type, in an extension.</summary>
     public bool IsOfExtension => (Element ?? this).Extension is not null;
+
+    /// <summary>Release 0.2.0 did not have this type, or its elements' type. A user's type of the same name comes first.</summary>
+    public bool ComesLast => IsOfExtension || (Element ?? this).IsAdded;
+
+    private bool IsAdded { get; init; }
 
     /// <summary>The name of that extension; null for other types and for arrays.</summary>
     public string? Extension { get; private init; }
@@ -145,6 +150,12 @@ public sealed partial class SqlType
     public static readonly SqlType PgNodeTree = new(194, "pg_node_tree", -1, DatumKind.Text, 'Z', 0);
     public static readonly SqlType AnyArray = new(2277, "anyarray", -1, DatumKind.Array, 'P', 0);
 
+    public static readonly SqlType Xml = new(142, "xml", -1, DatumKind.Custom, 'U', 143) { IsAdded = true };
+    public static readonly SqlType Point = new(600, "point", 16, DatumKind.Custom, 'G', 1017) { IsAdded = true };
+    public static readonly SqlType Money = new(790, "money", 8, DatumKind.Custom, 'N', 791) { IsAdded = true };
+    public static readonly SqlType MacAddr = new(829, "macaddr", 6, DatumKind.Custom, 'U', 1040) { IsAdded = true };
+    public static readonly SqlType MacAddr8 = new(774, "macaddr8", 8, DatumKind.Custom, 'U', 775) { IsAdded = true };
+
     // PostgreSQL has no fixed oids for these. Drivers look a type up by its name only if its oid is above 9999.
     public static readonly SqlType Citext = new(10901, "citext", -1, DatumKind.Custom, 'S', 10902) { Extension = "citext" };
     public static readonly SqlType Hstore = new(10903, "hstore", -1, DatumKind.Custom, 'U', 10904) { Extension = "hstore" };
@@ -170,7 +181,7 @@ public sealed partial class SqlType
         JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,
         Int4Multirange, Int8Multirange, NumMultirange, DateMultirange, TsMultirange, TsTzMultirange,
         AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray, Trigger, RefCursor,
-        Citext, Hstore, Ltree, Lquery, Ltxtquery,
+        Citext, Hstore, Ltree, Lquery, Ltxtquery, Xml, Point, Money, MacAddr, MacAddr8,
     ];
 
     private static readonly Dictionary<uint, SqlType> ByOidTable = BuildTable();

@@ -35,6 +35,7 @@ public sealed partial class CatalogSnapshot
             ? (IsVisible(defined) ? Identifiers.Quote(defined.Name) : defined.QualifiedName) + (type.IsArray ? "[]" : "")
         : SchemaOfExtension((type.Element ?? type).Extension) is { } schema && !IsVisible(schema.Oid, _ => false)
             ? $"{Identifiers.Quote(schema.Name)}.{type.DisplayName}"
+        : type.ComesLast && FindUserType(null, (type.Element ?? type).Name) is not null ? $"pg_catalog.{type.DisplayName}"
         : type.DisplayName;
 
     /// <summary>The schema in which this database has created an extension; null when it has not.</summary>

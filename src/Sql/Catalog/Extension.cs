@@ -21,6 +21,7 @@ internal sealed record Extension(string Name, string Version, string Description
         new("pgcrypto", "1.3", "hashes, passwords and ciphers"),
         new("unaccent", "1.1", "text without accents"),
         new("uuid-ossp", "1.1", "generators of UUIDs"),
+        new("tablefunc", "1.0", "crosstab and normal_rand"),
     ];
 
     public uint Oid => CatalogOids.Extension((uint)All.TakeWhile(other => other != this).Count());

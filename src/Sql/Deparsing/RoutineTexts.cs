@@ -68,8 +68,11 @@ internal static class RoutineTexts
     /// <summary>In brackets; null for none.</summary>
     public static string? Condition(CatalogSnapshot catalog, StoredTrigger trigger) => trigger.When is null ? null : ExpressionText.Bracketed(TextNames.Translate(trigger.When, catalog.OfTexts, catalog));
 
-    public static string Action(CatalogSnapshot catalog, StoredTrigger trigger) =>
-        $"EXECUTE FUNCTION {trigger.Function.Signature(catalog)[..^1]}{string.Join(", ", trigger.Arguments.Select(Literal))})";
+    public static string Action(CatalogSnapshot catalog, StoredTrigger trigger)
+    {
+        string name = BuiltInRoutines.FindTrigger(trigger.FunctionId)?.Name ?? trigger.Function.Signature(catalog)[..^2];
+        return $"EXECUTE FUNCTION {name}({string.Join(", ", trigger.Arguments.Select(Literal))})";
+    }
 
     private static string Parameter(CatalogSnapshot catalog, StoredParameter parameter) =>
         (parameter.Name.Length == 0 ? "" : Identifiers.Quote(parameter.Name) + " ") + catalog.Written(StoredFunction.TypeOf(catalog, parameter.TypeOid));

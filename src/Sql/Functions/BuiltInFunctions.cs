@@ -12,8 +12,6 @@ internal static class BuiltInFunctions
         BinaryFunctions.Add(builder);
         UnicodeForms.Add(builder);
         ByteFunctions.Add(builder);
-        HashFunctions.Add(builder);
-        RowIdentity.Add(builder);
         BitFunctions.Add(builder);
         InetFunctions.Add(builder);
         LsnFunctions.Add(builder);
@@ -41,6 +39,7 @@ internal static class BuiltInFunctions
         StatisticAggregates.Add(builder);
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
+        builder.AddAll(FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add, XmlFunctions.Add);
         ExtensionFunctions.Add(builder);
         return builder.Functions;
     }

@@ -38,12 +38,28 @@ public delegate AggregateState AggregateFactory(IReadOnlyList<SqlType> argumentT
 /// <summary>Value of a window function for the row at <paramref name="row"/> of its partition.</summary>
 public delegate Datum WindowBody(IWindowRows rows, int row);
 
+/// <summary>Decides whether a user's function of the same name comes before a built-in one.</summary>
+internal enum FunctionOrigin
+{
+    /// <summary>It comes first, as in PostgreSQL.</summary>
+    Released,
+
+    /// <summary>Release 0.2.0 did not have it, so a user's function comes first.</summary>
+    Added,
+
+    /// <summary>A user's function comes first, and the name is found under every schema.</summary>
+    Extension,
+}
+
 /// <summary>A registered function: its signature and one of the bodies.</summary>
 public sealed class FunctionDef
 {
     public required string Name { get; init; }
 
     public FunctionKind Kind { get; init; }
+
+    /// <summary>Set by <see cref="FunctionBuilder.AddAll"/>.</summary>
+    internal FunctionOrigin Origin { get; set; }
 
     /// <summary>Types of the fixed parameters; may be polymorphic (anyelement, anyarray, anycompatible, any).</summary>
     public required IReadOnlyList<SqlType> Parameters { get; init; }

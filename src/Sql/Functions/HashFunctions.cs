@@ -9,10 +9,6 @@ internal static class HashFunctions
     private static readonly (string Name, SqlType Type)[] Hashed =
         [("hashtext", SqlType.Text), ("hashint4", SqlType.Int4), ("hashint8", SqlType.Int8)];
 
-    /// <summary>A user's function with such a name comes first, as it did before these existed.</summary>
-    public static bool HasName(string name) =>
-        name == "sha224" || Array.Exists(Hashed, one => name == one.Name || name == one.Name + "extended");
-
     public static void Add(FunctionBuilder builder)
     {
         builder.Unary("sha224", SqlType.Bytea, SqlType.Bytea, data => Datum.Bytes(CryptoFunctions.Sha224(data.AsBytes)));

@@ -51,10 +51,10 @@ internal static class Overloads
             candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.Category == 'R') ? 0 : 1);
         }
 
-        // the same holds for the types of extensions
-        if (!arguments.Any(type => type.IsOfExtension))
+        // the same holds for the types that earlier releases did not have
+        if (!arguments.Any(type => type.ComesLast))
         {
-            candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.IsOfExtension) ? 0 : 1);
+            candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.ComesLast) ? 0 : 1);
         }
 
         // and it is a text rather than an array, where a function takes either

@@ -7,9 +7,9 @@ namespace Picodata.Sql.Functions;
 internal static class PostgresNames
 {
     private const string Types = """
-        bit box cid cidr circle inet line lseg macaddr macaddr8
-        money path pg_lsn pg_snapshot point polygon regcollation regconfig regdictionary regoper regoperator
-        regprocedure regrole tid timetz tsquery tsvector txid_snapshot varbit xid8 xml
+        bit box cid cidr circle inet line lseg
+        path pg_lsn pg_snapshot polygon regcollation regconfig regdictionary regoper regoperator
+        regprocedure regrole tid timetz tsquery tsvector txid_snapshot varbit xid8
         """;
 
     private const string Functions = """

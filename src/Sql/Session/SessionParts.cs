@@ -118,6 +118,7 @@ internal sealed class SessionParts
         var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
             core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Work.Watch);
         core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share), new RoutinePlans(core.Share)));
+        core.Evaluation.SetFeature<IArgumentQueries>(new ArgumentQueries(host));
         var activity = new ClusterActivity(core.Engine, core.Transaction, core.Evaluation, core.Identity, core.Notices);
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
             Rights, Portals, core.Statements, SettingCommands, Commands, activity, core.Notices);

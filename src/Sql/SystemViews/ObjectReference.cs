@@ -94,7 +94,7 @@ internal static partial class ObjectReference
     private static uint? FindType(string text, IObjectNames? names)
     {
         if (!text.Contains('(') && (!text.Contains('"') || !text.Any(char.IsUpper))
-            && Types.TypeNames.Find(text) is { IsOfExtension: false } plain)
+            && Types.TypeNames.Find(text) is { ComesLast: false } plain)
         {
             return plain.Oid;
         }
@@ -112,7 +112,7 @@ internal static partial class ObjectReference
     }
 
     private static string? TypeName(uint oid, IObjectNames? names) =>
-        (SqlType.ByOid(oid) is { IsOfExtension: false } plain ? plain.DisplayName : null)
+        (SqlType.ByOid(oid) is { ComesLast: false } plain ? plain.DisplayName : null)
         ?? (names is ISystemAccess { Catalog: var catalog } && catalog.FindType(oid) is { } type ? catalog.Written(type) : null)
         ?? Listed(SqlType.RegType, names).Where(entry => entry.Oid == oid).Select(entry => Identifiers.Quote(entry.Name)).FirstOrDefault();
 

@@ -20,13 +20,21 @@ internal static class PgTypeShapes
         28 xid 4 t b U f 0 1011 50 51 2440 2441 0 0 0 i p 0
         30 oidvector -1 f b A f 26 1013 54 55 2420 2421 0 0 6179 i p 0
         114 json -1 f b U f 0 199 321 322 323 324 0 0 0 i x 0
+        142 xml -1 f b U f 0 143 2893 2894 2898 2899 0 0 0 i x 0
+        143 _xml -1 f b A f 142 0 750 751 2400 2401 0 0 6179 i x 0
         194 pg_node_tree -1 f b Z f 0 0 195 196 197 198 0 0 0 i x 100
         199 _json -1 f b A f 114 0 750 751 2400 2401 0 0 6179 i x 0
+        600 point 16 f b G f 701 1017 117 118 2428 2429 0 0 6180 d p 0
         650 cidr -1 f b I f 0 651 1267 1427 2498 2499 0 0 0 i m 0
         651 _cidr -1 f b A f 650 0 750 751 2400 2401 0 0 6179 i x 0
         700 float4 4 t b N f 0 1021 200 201 2424 2425 0 0 0 i p 0
         701 float8 8 t b N t 0 1022 214 215 2426 2427 0 0 0 d p 0
         705 unknown -2 f p X f 0 0 109 110 2416 2417 0 0 0 c p 0
+        774 macaddr8 8 f b U f 0 775 4110 4111 3446 3447 0 0 0 i p 0
+        775 _macaddr8 -1 f b A f 774 0 750 751 2400 2401 0 0 6179 i x 0
+        790 money 8 t b N f 0 791 886 887 2492 2493 0 0 0 d p 0
+        791 _money -1 f b A f 790 0 750 751 2400 2401 0 0 6179 d x 0
+        829 macaddr 6 f b U f 0 1040 436 437 2494 2495 0 0 0 i p 0
         869 inet -1 f b I t 0 1041 910 911 2496 2497 0 0 0 i m 0
         1000 _bool -1 f b A f 16 0 750 751 2400 2401 0 0 6179 i x 0
         1001 _bytea -1 f b A f 17 0 750 751 2400 2401 0 0 6179 i x 0
@@ -43,11 +51,13 @@ internal static class PgTypeShapes
         1014 _bpchar -1 f b A f 1042 0 750 751 2400 2401 2913 2914 6179 i x 100
         1015 _varchar -1 f b A f 1043 0 750 751 2400 2401 2915 2916 6179 i x 100
         1016 _int8 -1 f b A f 20 0 750 751 2400 2401 0 0 6179 d x 0
+        1017 _point -1 f b A f 600 0 750 751 2400 2401 0 0 6179 d x 0
         1021 _float4 -1 f b A f 700 0 750 751 2400 2401 0 0 6179 i x 0
         1022 _float8 -1 f b A f 701 0 750 751 2400 2401 0 0 6179 d x 0
         1028 _oid -1 f b A f 26 0 750 751 2400 2401 0 0 6179 i x 0
         1033 aclitem 12 f b U f 0 1034 1031 1032 0 0 0 0 0 i p 0
         1034 _aclitem -1 f b A f 1033 0 750 751 2400 2401 0 0 6179 i x 0
+        1040 _macaddr -1 f b A f 829 0 750 751 2400 2401 0 0 6179 i x 0
         1041 _inet -1 f b A f 869 0 750 751 2400 2401 0 0 6179 i x 0
         1042 bpchar -1 f b S f 0 1014 1044 1045 2430 2431 2913 2914 0 i x 100
         1043 varchar -1 f b S f 0 1015 1046 1047 2432 2433 2915 2916 0 i x 100
@@ -173,6 +183,8 @@ internal static class PgTypeShapes
         55 oidvectorout 2275 30
         109 unknownin 705 2275
         110 unknownout 2275 705
+        117 point_in 600 2275
+        118 point_out 2275 600
         195 pg_node_tree_in 194 2275
         196 pg_node_tree_out 2275 194
         197 pg_node_tree_recv 194 2281
@@ -185,10 +197,14 @@ internal static class PgTypeShapes
         322 json_out 2275 114
         323 json_recv 114 2281
         324 json_send 17 114
+        436 macaddr_in 829 2275
+        437 macaddr_out 2275 829
         460 int8in 20 2275
         461 int8out 2275 20
         750 array_in 2277 2275 26 23
         751 array_out 2275 2277
+        886 cash_in 790 2275
+        887 cash_out 2275 790
         910 inet_in 869 2275
         911 inet_out 2275 869
         1031 aclitemin 1033 2275
@@ -273,6 +289,8 @@ internal static class PgTypeShapes
         2425 float4send 17 700
         2426 float8recv 701 2281
         2427 float8send 17 701
+        2428 point_recv 600 2281
+        2429 point_send 17 600
         2430 bpcharrecv 1042 2281 26 23
         2431 bpcharsend 17 1042
         2432 varcharrecv 1043 2281 26 23
@@ -315,6 +333,10 @@ internal static class PgTypeShapes
         2477 timestamptz_send 17 1184
         2478 interval_recv 1186 2281 26 23
         2479 interval_send 17 1186
+        2492 cash_recv 790 2281
+        2493 cash_send 17 790
+        2494 macaddr_recv 829 2281
+        2495 macaddr_send 17 829
         2496 inet_recv 869 2281
         2497 inet_send 17 869
         2498 cidr_recv 650 2281
@@ -325,10 +347,16 @@ internal static class PgTypeShapes
         2778 anynonarray_out 2275 2776
         2597 domain_in 2276 2275 26 23
         2598 domain_recv 2276 2281 26 23
+        2893 xml_in 142 2275
+        2894 xml_out 2275 142
+        2898 xml_recv 142 2281
+        2899 xml_send 17 142
         3229 pg_lsn_in 3220 2275
         3230 pg_lsn_out 2275 3220
         3238 pg_lsn_recv 3220 2281
         3239 pg_lsn_send 17 3220
+        3446 macaddr8_recv 774 2281
+        3447 macaddr8_send 17 774
         3506 enum_in 3500 2275 26
         3507 enum_out 2275 3500
         3532 enum_recv 3500 2281 26
@@ -395,6 +423,8 @@ internal static class PgTypeShapes
         4094 regrolerecv 4096 2281
         4095 regrolesend 17 4096
         4098 regrolein 4096 2275
+        4110 macaddr8_in 774 2275
+        4111 macaddr8_out 2275 774
         4193 regcollationin 4191 2275
         4194 regcollationout 2275 4191
         4196 regcollationrecv 4191 2281

@@ -37,3 +37,24 @@ create domain ltree as int;
 select levenshtein('a', 'b'), '5'::ltree + 1;
 drop function levenshtein;
 drop domain ltree;
+
+-- tablefunc
+create extension tablefunc;
+create table ct (id int primary key, name text, extra int, category text, value numeric);
+insert into ct values (1, 'a', 1, 'x', 1.5), (2, 'a', 2, 'y', 2), (3, 'a', 3, 'z', 3), (4, 'b', 4, 'z', 4), (5, null, 5, 'x', null), (6, null, 6, 'y', 6);
+select * from crosstab('select name, category, value from ct {{|where false}} order by id'{{|, 2}}) t (name text, {{one numeric, two numeric|one text}}) order by 1 nulls last;
+select * from crosstab2('select name, category, value::text from ct order by id') order by 1 nulls last;
+select * from crosstab('select name, extra, category, value from ct order by id', '{{values (z), (x)|select x|values (x), (x)|select null::text}}') t (name text, extra text, z numeric(5, 2), x float8) order by 1 nulls last;
+select * from crosstab({{null|'select 1, 2'|'select * from ct_none'}}) t (a int, b int);
+select * from crosstab('select 1, 2, 3');
+create view ct_view as select * from public.crosstab('select name, category, extra from ct order by id') t (name text, one int);
+select * from ct_view order by 1 nulls last;
+create user ct_reader;
+grant select on ct_view to ct_reader;
+set role ct_reader; select * from ct_view;
+reset role;
+select count(*), round(avg(n)), round(stddev(n)) from normal_rand(20000, 50, 3) n;
+drop view ct_view;
+drop table ct;
+drop user ct_reader;
+drop extension tablefunc;

@@ -127,3 +127,19 @@ select id from tg_parent order by 1;
 
 drop table tg_t, tg_log, tg_child, tg_parent;
 drop function tg_lines, tg_fix, tg_count, tg_self, tg_even;
+
+-- PostgreSQL's own trigger functions
+create table tg_film (id int primary key, title text, story varchar, language regconfig, words tsvector, other tsvector);
+create trigger words before insert or update on tg_film for each row execute function tsvector_update_trigger('words', 'pg_catalog.english', 'title', 'story');
+create trigger other before insert or update on tg_film for each row execute function tsvector_update_trigger_column(other, language, title);
+insert into tg_film values (1, 'The cats of the', 'running dogs', 'simple'), (2, null, 'Alone', 'english');
+insert into tg_film values (3, 'no language');
+update tg_film set title = 'Birds' where id = 2;
+select id, words, other from tg_film order by id;
+select pg_get_triggerdef(oid) from pg_trigger where tgrelid = 'tg_film'::regclass order by tgname;
+create trigger wrong before insert on tg_film for each row execute function tsvector_update_trigger('words', 'pg_catalog.english', 'none'); insert into tg_film (id, language) values (4, 'simple');
+create table tg_same (id int primary key, n numeric);
+create trigger same before update on tg_same for each row execute function suppress_redundant_updates_trigger();
+insert into tg_same values (1, 1.0), (2, 1.00), (3, null);
+update tg_same set n = {{1.0|null}} returning id;
+drop table tg_film, tg_same;

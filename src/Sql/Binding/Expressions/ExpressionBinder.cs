@@ -79,7 +79,7 @@ internal static class ExpressionBinder
         LiteralExpr x => BindNotedLiteral(frame.Context, x),
         _ when VariableBinder.IsRoutineNode(e, frame) => VariableBinder.BindRoutineNode(e, frame),
         ColumnExpr { Variable: > 0 } x => VariableBinder.BindBlockVariable(x, frame),
-        SubscriptExpr x when SubscriptBinder.IsOfJsonColumn(x, frame) => SubscriptBinder.BindMember(x, "->", frame),
+        SubscriptExpr x when SubscriptBinder.IsOfJsonColumn(x, frame) => SubscriptBinder.BindJsonMember(x, frame),
         CastExpr { Operand: SubscriptExpr member } x when SubscriptBinder.IsOfJsonColumn(member, frame) =>
             SubscriptBinder.BindMemberCast(x, member, frame),
         ColumnExpr x => ColumnBinder.Bind(x, frame),

@@ -30,6 +30,12 @@ internal static class SubscriptBinder
                 x.Position);
         }
 
+        if (operand.Type == SqlType.Point && chain is [{ IsSlice: false }])
+        {
+            BoundExpression index = ArraySubscripts(SqlType.ArrayOf(SqlType.Float8), chain, frame)[0].Upper!;
+            return CallFunctions.Scalar("point_coordinate", [operand, index], SqlType.Float8, (a, _) => PointFunctions.Coordinate(a[0], a[1]));
+        }
+
         BoundIndex[] indexes = ArraySubscripts(operand.Type, chain, frame);
         return new BoundSubscript(operand, indexes, indexes.Any(index => index.IsSlice) ? operand.Type : operand.Type.Element!);
     }
@@ -96,6 +102,21 @@ internal static class SubscriptBinder
             SubscriptExpr inner => IsOfJsonColumn(inner, frame),
             ColumnExpr column => ExpressionBinder.Bind(column, frame).Type == SqlType.Json,
             _ => false,
+        };
+    }
+
+    /// <summary>Binds a member as json. The state of an instance is a pair of known types, which Picodata's scripts compare and sort.</summary>
+    public static BoundExpression BindJsonMember(SubscriptExpr subscript, ExpressionFrame frame)
+    {
+        bool isOfState = subscript.Operand is ColumnExpr named && ExpressionBinder.Bind(named, frame) is BoundColumn column
+            && column.Range.Columns[column.Column] is { Name: "current_state" or "target_state" } origin
+            && origin.TableOid == CatalogOids.Table(Storage.SystemSpaces.PicoInstance);
+        return (isOfState ? ExpressionBinder.Bind(subscript.Index!, frame) : null) switch
+        {
+            BoundConstant { Value: { Kind: DatumKind.Int, AsInt: 1 } } => BindMember(subscript, "->>", frame),
+            BoundConstant { Value: { Kind: DatumKind.Int, AsInt: 2 } } => Coercion.To(
+                frame.Context, BindMember(subscript, "->>", frame), SqlType.Int8, -1, CastContext.Explicit, subscript.Position),
+            _ => BindMember(subscript, "->", frame),
         };
     }
 

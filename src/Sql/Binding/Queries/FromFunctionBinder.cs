@@ -68,6 +68,7 @@ internal static class FromFunctionBinder
                     () => CallFunctions.UnnestTogether(Coercion.ResolveUnknowns(context, CallBinder.BindArguments(several, frame))),
                     source.Position),
             FunctionCallExpr json when JsonRecordBinder.MakesRowsOfJson(json) => JsonRecordBinder.Bind(json, defined, frame),
+            FunctionCallExpr pivot when CrosstabBinder.Binds(pivot, context.Catalog) => CrosstabBinder.Bind(pivot, defined, frame),
             _ => Coercion.ResolveUnknown(context, ExpressionBinder.Bind(source.Call, frame)),
         };
         if (ExpressionRewriter.Any(call, part => part is BoundSetReturning && !ReferenceEquals(part, call)))

@@ -19,7 +19,8 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
     {
         CheckNames(call);
         var candidates = new List<CallCandidate>();
-        bool comesLast = ExtensionFunctions.HasName(call.Name.Name) || HashFunctions.HasName(call.Name.Name);
+        bool comesLast = ExtensionFunctions.HasName(call.Name.Name)
+            || builtIn.Named(call.Name.Name).All(function => function.Origin != FunctionOrigin.Released);
         foreach (SchemaDef schema in catalog.SchemasOfFunctions(call.Name.Schema)
             .OrderBy(schema => comesLast && schema.Oid == CatalogOids.PgCatalog))
         {

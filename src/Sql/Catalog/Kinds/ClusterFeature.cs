@@ -105,6 +105,10 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature PredefinedRoles { get; } = new("a predefined role", Releases.V030);
 
+    public static ClusterFeature LaterTypes { get; } = new("a column of this type", Releases.V030);
+
+    public static ClusterFeature BuiltInTriggers { get; } = new("a built-in trigger function", Releases.V030);
+
     public static ClusterFeature KeyImages { get; } = new("a unique key over jsonb or an array", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

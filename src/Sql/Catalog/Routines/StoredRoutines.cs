@@ -17,7 +17,7 @@ internal sealed class StoredRoutines
         this.rows = rows;
         Functions = [.. all.OfType<StoredFunction>().OrderBy(function => function.Id)];
         byName = Functions.ToLookup(function => function.Name, StringComparer.Ordinal);
-        byOid = Functions.ToDictionary(function => function.Oid);
+        byOid = Functions.Concat(BuiltInRoutines.Triggers).ToDictionary(function => function.Oid);
         Triggers = [.. all.OfType<StoredTrigger>().Select(trigger => trigger with { Function = byOid[CatalogOids.Routine(trigger.FunctionId)] }).OrderBy(trigger => trigger.Id)];
         byRelation = Triggers.OrderBy(trigger => trigger.Name, StringComparer.Ordinal).GroupBy(trigger => trigger.RelationOid).ToDictionary(group => group.Key, group => group.ToArray());
     }

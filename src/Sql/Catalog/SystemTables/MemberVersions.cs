@@ -15,7 +15,7 @@ public static class MemberVersions
     {
         foreach (SqlType added in columns.Select(column => column.Type.Element ?? column.Type).Where(IsAdded).Distinct())
         {
-            ClusterFeature feature = added.IsOfExtension ? ClusterFeature.Extensions : ClusterFeature.AddedTypes;
+            ClusterFeature feature = added.ComesLast ? ClusterFeature.LaterTypes : ClusterFeature.AddedTypes;
             Require(transaction, feature with { Name = $"a column of type {added.DisplayName}" });
         }
     }

@@ -24,7 +24,7 @@ internal static class TypeModifier
 
     /// <summary>The same with the types of users and of rows, named as the catalog's search path needs it.</summary>
     public static string Format(CatalogSnapshot catalog, uint oid, int? modifier) =>
-        catalog.FindType(oid) is ({ IsUserDefined: true } or { IsOfExtension: true }) and var type
+        catalog.FindType(oid) is ({ IsUserDefined: true } or { ComesLast: true }) and var type
             ? catalog.Written(type) : Format(oid, modifier);
 
     /// <summary>Length of varchar(n), char(n) or a bit string, null when it has none.</summary>

@@ -30,7 +30,7 @@ public static partial class TypeNames
     }
 
     /// <summary>True for the names of built-in types, Picodata's among them. Without a schema they mean no type of a user.</summary>
-    internal static bool IsBuiltIn(string name) => ByName.GetValueOrDefault(name) is { IsOfExtension: false };
+    internal static bool IsBuiltIn(string name) => ByName.GetValueOrDefault(name) is { ComesLast: false };
 
     /// <summary>The type of a user, the row type of a relation, or the array (<c>_name</c>) of either; null when the name means none.</summary>
     internal static SqlType? FindUserType(ObjectName name, CatalogSnapshot catalog)

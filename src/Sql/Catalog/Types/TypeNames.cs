@@ -34,7 +34,10 @@ public static partial class TypeNames
     internal static bool IsBuiltIn(TypeName name) => IsBuiltIn(name.Name.Name);
 
     /// <summary>Such a type is found under every schema, unless a user's type has its name.</summary>
-    internal static bool IsOfExtension(string name) => ByName.GetValueOrDefault(name) is { IsOfExtension: true };
+    private static bool IsOfExtension(string name) => ByName.GetValueOrDefault(name) is { IsOfExtension: true };
+
+    /// <summary>True for the name of any type that the server has, even one that a user's type can hide.</summary>
+    internal static bool IsKnown(string name) => ByName.ContainsKey(name);
 
     /// <summary>A built-in type with its modifier (-1 when none); 42704 for unknown names.</summary>
     public static (SqlType Type, int Modifier) Resolve(TypeName name)

@@ -26,6 +26,7 @@ internal static class ColumnTypes
     /// <summary>A type as a definition would name it.</summary>
     public static TypeName Written(SqlType type, int modifier) => UserType.Of(type) is { } defined
         ? TypeNames.Written(type, defined)
+        : type.ComesLast ? new TypeName(new ObjectName(["pg_catalog", (type.Element ?? type).Name]), [], type.IsArray ? 1 : 0)
         : ((CastExpr)SqlParser.ParseExpression($"NULL::{TypeModifier.Format(type.Oid, modifier)}")).Type;
 
     /// <summary>True when the stored values of a column stay as they are under another type; 22001 or 22003 when one does not fit.</summary>

@@ -15,7 +15,8 @@ internal abstract class RelationKindRules<T> : KindRules<T>
             CatalogObject whole = Add(listing, relation);
             foreach (StoredTrigger trigger in catalog.StoredRoutines.TriggersOf(relation.Oid))
             {
-                listing.AddPart(whole, CatalogKind.Trigger, trigger.Name, trigger, [trigger.When], CatalogOids.Routine(trigger.FunctionId));
+                uint[] uses = BuiltInRoutines.FindTrigger(trigger.FunctionId) is null ? [trigger.Function.Oid] : [];
+                listing.AddPart(whole, CatalogKind.Trigger, trigger.Name, trigger, [trigger.When], uses);
             }
         }
     }

@@ -73,7 +73,8 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
 
     private string? WriteTrigger(StoredTrigger past, Relation relation)
     {
-        if (context.Catalog.StoredRoutines.Find(places.Oid(past.Function.Oid)) is not { IsTrigger: true } function)
+        if ((BuiltInRoutines.FindTrigger(past.FunctionId) ?? context.Catalog.StoredRoutines.Find(places.Oid(past.Function.Oid)))
+            is not { IsTrigger: true } function)
         {
             return $"function {past.Function.Name} is not a trigger function here";
         }

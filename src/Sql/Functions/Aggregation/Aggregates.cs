@@ -36,6 +36,7 @@ internal static class Aggregates
         builder.Add(Define("sum", [SqlType.Float8], SqlType.Float8, (_, _, _) => new DoubleSumState(false)));
         builder.Add(Define("sum", [SqlType.Float4], SqlType.Float4, (_, _, _) => new DoubleSumState(true)));
         builder.Add(Define("sum", [SqlType.Interval], SqlType.Interval, (_, _, _) => new IntervalSumState(isAverage: false)));
+        builder.Add(Define("sum", [SqlType.Money], SqlType.Money, (_, _, _) => new MoneySumState()));
         builder.Add(Define("total", [SqlType.Float8], SqlType.Float8, (_, _, _) => new TotalState()));
     }
 

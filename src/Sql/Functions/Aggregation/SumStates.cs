@@ -136,3 +136,13 @@ internal sealed class IntervalSumState(bool isAverage) : AggregateState
     public override Datum Finish() =>
         count == 0 ? Datum.Null : Datum.Interval(isAverage ? IntervalMath.Divide(sum, count) : sum);
 }
+
+/// <summary>sum of money.</summary>
+internal sealed class MoneySumState : AggregateState
+{
+    private Int128? cents;
+
+    public override void Accumulate(ReadOnlySpan<Datum> arguments) => cents = (cents ?? 0) + arguments[0].As<Types.MoneyValue>().Cents;
+
+    public override Datum Finish() => cents is { } sum ? Types.MoneyValue.Of(sum) : Datum.Null;
+}

@@ -8,35 +8,20 @@ internal static class ExtensionFunctions
     /// <summary>Functions of these extensions that are refused with 0A000.</summary>
     private static readonly string[] Missing =
     [
-        "armor", "dearmor", "dmetaphone", "dmetaphone_alt", "metaphone", "pgp_armor_headers", "pgp_key_id", "pgp_pub_decrypt",
-        "pgp_pub_decrypt_bytea", "pgp_pub_encrypt", "pgp_pub_encrypt_bytea", "populate_record", "querytree",
+        "armor", "connectby", "dearmor", "dmetaphone", "dmetaphone_alt", "metaphone", "pgp_armor_headers", "pgp_key_id",
+        "pgp_pub_decrypt", "pgp_pub_decrypt_bytea", "pgp_pub_encrypt", "pgp_pub_encrypt_bytea", "populate_record", "querytree",
     ];
-
-    /// <summary>Set once, while <see cref="FunctionTable.BuiltIn"/> is made.</summary>
-    private static HashSet<FunctionDef> added = [];
 
     /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
     public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
-        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(added.Contains));
+        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(function => function.Origin == FunctionOrigin.Extension));
 
     public static bool Lacks(string name) => Missing.Contains(name);
 
     /// <summary>Call this after the other lists, because some of these functions build on theirs.</summary>
-    public static void Add(FunctionBuilder builder)
-    {
-        int first = builder.Functions.Count;
-        TrigramFunctions.Add(builder);
-        UuidFunctions.Add(builder);
-        CryptoFunctions.Add(builder);
-        PgpFunctions.Add(builder);
-        CitextFunctions.Add(builder);
-        HstoreFunctions.Add(builder);
-        LtreeFunctions.Add(builder);
-        IntArrayFunctions.Add(builder);
-        FuzzyMatchFunctions.Add(builder);
-        Unaccent.Add(builder);
-        added = [.. builder.Functions.Skip(first)];
-    }
+    public static void Add(FunctionBuilder builder) => builder.AddAll(
+        FunctionOrigin.Extension, TrigramFunctions.Add, UuidFunctions.Add, CryptoFunctions.Add, PgpFunctions.Add, CitextFunctions.Add,
+        HstoreFunctions.Add, LtreeFunctions.Add, IntArrayFunctions.Add, FuzzyMatchFunctions.Add, Unaccent.Add, NormalRandom.Add);
 
     /// <inheritdoc cref="Add"/>
     public static void AddOperators(FunctionBuilder builder)

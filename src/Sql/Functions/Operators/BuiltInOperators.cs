@@ -14,6 +14,9 @@ internal static class BuiltInOperators
         BitFunctions.AddOperators(builder);
         InetFunctions.AddOperators(builder);
         LsnFunctions.AddOperators(builder);
+        MacAddressFunctions.AddOperators(builder);
+        MoneyFunctions.AddOperators(builder);
+        PointFunctions.AddOperators(builder);
         TextOperators.Add(builder);
         VectorFunctions.AddOperators(builder);
         QueryFunctions.AddOperators(builder);
@@ -33,6 +36,7 @@ internal static class BuiltInOperators
         NumberOperators.AddPrefix(builder);
         BitFunctions.AddPrefix(builder);
         InetFunctions.AddPrefix(builder);
+        MacAddressFunctions.AddPrefix(builder);
         ExtensionFunctions.AddPrefix(builder);
         return builder.Functions;
     }

@@ -109,8 +109,7 @@ internal sealed partial class PlInterpreter
     private (string Text, IReadOnlyList<PlannedStatement> Statements, Datum[] Values) Prepare(PlQuery query)
     {
         string text = TextOf(query.Sql) ?? throw new DbException(SqlStates.NullValueNotAllowed, "query string argument of EXECUTE is null");
-        text = BackslashStrings.AreIn(text, Session.Evaluation.Settings) ? BackslashStrings.ToStandard(text) : text;
-        text = Session.Evaluation.Types.Rules.ArePostgres ? PostgresText.ToStandard(text) : text;
+        text = ArgumentQueries.StandardText(text, Session.Evaluation);
         (Datum Value, SqlType Type)[] given = [.. query.Using!.Select(frame.Evaluate)];
         VariableType?[] types = [.. given.Select(one => VariableType.Of(one.Value, one.Type))];
         var variables = new VariableBindings(null, types, types.Length, NameConflict.Error) { Tables = frame.Tables, Source = text };

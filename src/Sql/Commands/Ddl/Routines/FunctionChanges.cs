@@ -170,8 +170,7 @@ internal static class FunctionChanges
     private static string Word(ObjectKind kind) => kind.ToString().ToLowerInvariant();
 
     private static bool Exists(CatalogSnapshot catalog, TypeName type) =>
-        TypeNames.IsBuiltIn(type.Name.Name) || TypeNames.IsOfExtension(type.Name.Name)
-        || catalog.FindUserType(type.Name.Schema, type.Name.Name) is not null;
+        TypeNames.IsKnown(type.Name.Name) || catalog.FindUserType(type.Name.Schema, type.Name.Name) is not null;
 
     private static RoutineDef OfPicodata(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
     {

@@ -245,7 +245,15 @@ internal static class TriggerDdl
 
     private static StoredFunction FunctionOf(DdlContext context, ObjectName name)
     {
-        StoredFunction function = FunctionChanges.Find(context, ObjectKind.Function, name, []) ?? throw (Functions.PostgresNames.HasFunction(name.Name)
+        StoredFunction? stored = FunctionChanges.Find(context, ObjectKind.Function, name, []);
+        if (stored is null && name.Schema is null or "pg_catalog"
+            && BuiltInRoutines.Triggers.FirstOrDefault(one => one.Name == name.Name) is { } builtIn)
+        {
+            MemberVersions.Require(context.Transaction, ClusterFeature.BuiltInTriggers);
+            return builtIn;
+        }
+
+        StoredFunction function = stored ?? throw (Functions.PostgresNames.HasFunction(name.Name)
             ? new DbException(SqlStates.FeatureNotSupported, $"function {name} is not supported", position: name.Position)
             : new DbException(SqlStates.UndefinedFunction, $"function {name}() does not exist"));
         if (!context.State.Users.Holds(UserCatalog.Public, "execute", "routine", function.Id))
