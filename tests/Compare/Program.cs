@@ -7,6 +7,7 @@ const string Usage = """
       --calls N          every function, aggregate, operator and cast with each type that it takes, N times
       --generate N       at least N generated statements
       --features N       the same, of each round only its part on keys, triggers, types and the like
+      --inventory check  the lists of types, functions, settings and catalogs, against tests/Compare/missing.txt; "write" updates that
       --seed N           of the first generated round, and of the calls (1)
       --product SOCKET   admin.sock of an instance that runs; else a new one is started
       --postgres SOCKET  of a PostgreSQL with a user and a database admin; else a new one is started
@@ -18,7 +19,8 @@ var options = new Dictionary<string, string>();
 var files = new List<string>();
 for (int i = 0; i < args.Length; i++)
 {
-    if (args[i] is "--calls" or "--generate" or "--features" or "--seed" or "--product" or "--postgres" or "--accepted" && i + 1 < args.Length)
+    if (args[i] is "--calls" or "--generate" or "--features" or "--seed" or "--product" or "--postgres" or "--accepted" or "--inventory"
+        && i + 1 < args.Length)
     {
         options[args[i]] = args[++i];
     }
@@ -43,7 +45,9 @@ try
 {
     (int calls, int generated, int seed) = (Number("--calls", 0), Number("--generate", 0), Number("--seed", 1));
     int features = Number("--features", 0);
-    return files.Count + calls + generated + features == 0 ? Fail(Usage) : await CompareAsync(calls, generated, features, seed);
+    return files.Count + calls + generated + features == 0 && options.GetValueOrDefault("--inventory") is not ("check" or "write")
+        ? Fail(Usage)
+        : await CompareAsync(calls, generated, features, seed);
 }
 catch (Exception problem) when (problem is IOException or SocketException or FormatException or OperationCanceledException)
 {
@@ -61,6 +65,15 @@ async Task<int> CompareAsync(int calls, int generated, int features, int seed)
     using InstanceProcess? instance = options.ContainsKey("--product") ? null : await InstanceProcess.StartAsync(folder.Sub("instance"), "--config", folder.Sub("config.yaml"));
     Task<Sessions> OpenAsync() => Sessions.OpenAsync(instance?.AdminSocket ?? options["--product"], peer?.Socket ?? options["--postgres"], interrupted.Token);
 
+    List<string> outdated = [];
+    if (options.TryGetValue("--inventory", out string? mode))
+    {
+        using Sessions sessions = await OpenAsync();
+        string list = Path.Combine(InstanceProcess.Root, "tests", "Compare", "missing.txt");
+        outdated = await new Inventory(sessions).CompareAsync(list, writes: mode == "write");
+        outdated.ForEach(Console.WriteLine);
+    }
+
     foreach (string file in files)
     {
         using Sessions sessions = await OpenAsync();
@@ -76,7 +89,7 @@ async Task<int> CompareAsync(int calls, int generated, int features, int seed)
     await GeneratedRounds.RunAsync(judge, OpenAsync, seed, generated, featuresOnly: false);
     await GeneratedRounds.RunAsync(judge, OpenAsync, seed, features, featuresOnly: true);
     judge.PrintTotals();
-    return judge.Differences == 0 ? 0 : 1;
+    return judge.Differences + outdated.Count == 0 ? 0 : 1;
 }
 
 int Number(string name, int otherwise) => !options.TryGetValue(name, out string? text) ? otherwise

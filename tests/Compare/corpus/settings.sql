@@ -192,3 +192,7 @@ RESET ALL;
 SET {{jit_optimize_above_cost = -1|effective_cache_size = '1GB'|temp_buffers = '16MB'|tcp_keepalives_idle = 60|default_statistics_target = 0|client_connection_check_interval = 0}};
 SHOW {{jit_optimize_above_cost|effective_cache_size|temp_buffers|autovacuum_naptime}};
 RESET ALL;
+
+-- What job queues read to judge their tables.
+select current_setting('{{block_size|autovacuum_vacuum_threshold|autovacuum_vacuum_scale_factor|autovacuum_analyze_threshold|track_commit_timestamp}}');
+set block_size = 4096;

@@ -21,6 +21,9 @@ public sealed class CompareTests
     public Task Functions_operators_and_casts_give_what_PostgreSQL_gives() => AssertEqualAsync(10_000, "--calls", "20");
 
     [Fact]
+    public Task What_PostgreSQL_has_and_the_product_lacks_is_listed() => AssertEqualAsync(0, "--inventory", "check");
+
+    [Fact]
     public Task Generated_statements_give_what_PostgreSQL_gives() => AssertEqualAsync(10_000, "--generate", "10000");
 
     [Fact]

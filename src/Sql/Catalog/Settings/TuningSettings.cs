@@ -28,6 +28,17 @@ internal static class TuningSettings
         ("tcp_keepalives_interval", "s"), ("tcp_user_timeout", "ms"),
     ];
 
+    /// <summary>
+    /// Job queues read these to judge their tables. Nothing is vacuumed here, so the thresholds are PostgreSQL's defaults.
+    /// </summary>
+    private static readonly (string Name, SettingKind Kind, string Value)[] Fixed =
+    [
+        ("autovacuum", SettingKind.Bool, "off"), ("autovacuum_analyze_scale_factor", SettingKind.Real, "0.1"),
+        ("autovacuum_analyze_threshold", SettingKind.Integer, "50"), ("autovacuum_vacuum_scale_factor", SettingKind.Real, "0.2"),
+        ("autovacuum_vacuum_threshold", SettingKind.Integer, "50"), ("block_size", SettingKind.Integer, "8192"),
+        ("max_replication_slots", SettingKind.Integer, "0"), ("track_commit_timestamp", SettingKind.Bool, "off"),
+    ];
+
     /// <summary>The parameters are the reasons why settings of each kind have no effect.</summary>
     public static SettingDef[] Of(string plans, string memory, string disk) =>
     [
@@ -37,6 +48,8 @@ internal static class TuningSettings
             new SettingDef(cost.Name, SettingKind.Real, cost.Default) { Min = -1, Max = double.MaxValue, WithoutEffect = NoJit }),
         .. Keepalives.Select(one =>
             new SettingDef(one.Name, SettingKind.Integer, "0") { Unit = one.Unit, Min = 0, WithoutEffect = OwnKeepalive }),
+        .. Fixed.Select(one => new SettingDef(one.Name, one.Kind, one.Value) { IsReadOnly = true }),
+        new("log_min_duration_statement", SettingKind.Integer, "-1") { Unit = "ms", Min = -1, WithoutEffect = "see pg_stat_statements" },
         new("autovacuum_naptime", SettingKind.Integer, "60") { Unit = "s", IsReadOnly = true },
         new("default_statistics_target", SettingKind.Integer, "100") { Min = 1, Max = 10_000, WithoutEffect = plans },
         new("effective_cache_size", SettingKind.Integer, "4194304") { Unit = "kB", Min = 8, WithoutEffect = disk },
