@@ -24,6 +24,9 @@ public sealed record ColumnDef(string Name, SqlType Type)
     /// <summary>pg_attribute.atttypmod; -1 when none.</summary>
     public int TypeModifier { get; init; } = -1;
 
+    /// <summary>How many dimensions an array column was declared with. As in PostgreSQL, it does not constrain the values.</summary>
+    public int Dimensions { get; init; } = 1;
+
     public bool IsNullable { get; init; } = true;
 
     /// <summary>The domain, or array of one, that it was declared with; <see cref="Type"/> is then the type under that. Null for other columns.</summary>
@@ -353,7 +356,7 @@ public sealed class ViewDef : Relation
     /// <summary>The materialized view whose query this is. Null for a view of the catalog.</summary>
     internal TableDef? Table { get; init; }
 
-    public override RelationKind Kind => Table?.Kind ?? RelationKind.View;
+    public override RelationKind Kind => Table is null ? RelationKind.View : RelationKind.MaterializedView;
 }
 
 /// <summary>A sequence. As a relation it shows one row: last_value, log_cnt, is_called.</summary>

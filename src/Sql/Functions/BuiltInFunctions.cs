@@ -39,7 +39,8 @@ internal static class BuiltInFunctions
         StatisticAggregates.Add(builder);
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
-        builder.AddAll(FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add, XmlFunctions.Add);
+        builder.AddAll(
+            FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add, XmlFunctions.Add);
         ExtensionFunctions.Add(builder);
         return builder.Functions;
     }

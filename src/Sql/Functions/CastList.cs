@@ -18,7 +18,8 @@ internal static class CastList
         AddDates(casts);
         AddOthers(casts);
         foreach (Cast cast in TimeTzFunctions.Casts().Concat(BitFunctions.Casts()).Concat(InetFunctions.Casts())
-            .Concat(MacAddressFunctions.Casts()).Concat(MoneyFunctions.Casts()).Concat(XmlFunctions.Casts()).Concat(ExtensionFunctions.Casts()))
+            .Concat(MacAddressFunctions.Casts()).Concat(MoneyFunctions.Casts()).Concat(XmlFunctions.Casts())
+            .Concat(ExtensionFunctions.Casts()))
         {
             casts.Add((cast.Source.Oid, cast.Target.Oid), cast);
         }

@@ -38,7 +38,8 @@ internal static class MoneyFunctions
     private static Int128 CentsOf(Datum amount) => amount.As<MoneyValue>().Cents;
 
     private static T Divisor<T>(T value)
-        where T : System.Numerics.INumber<T> => T.IsZero(value) ? throw new DbException(SqlStates.DivisionByZero, "division by zero") : value;
+        where T : System.Numerics.INumber<T> =>
+            T.IsZero(value) ? throw new DbException(SqlStates.DivisionByZero, "division by zero") : value;
 
     private static Datum Rounded(double cents) =>
         double.IsFinite(cents) ? MoneyValue.Of(Int128.CreateSaturating(Math.Round(cents))) : throw MoneyValue.OutOfRange();

@@ -7,24 +7,14 @@ public sealed partial class SqlParser
     {
         int position = Position;
         Expect(Keyword.Alter);
-        if (Accept(Keyword.Table))
+        ObjectKind? relation = Accept(Keyword.Table) ? ObjectKind.Table
+            : AcceptWord("index") ? ObjectKind.Index
+            : AcceptWord("view") ? ObjectKind.View
+            : AcceptWords("materialized", "view") ? ObjectKind.MaterializedView
+            : null;
+        if (relation is not null)
         {
-            return ParseAlterTable(ObjectKind.Table, position);
-        }
-
-        if (AcceptWord("index"))
-        {
-            return ParseAlterTable(ObjectKind.Index, position);
-        }
-
-        if (AcceptWord("view"))
-        {
-            return ParseAlterTable(ObjectKind.View, position);
-        }
-
-        if (AcceptWords("materialized", "view"))
-        {
-            return ParseAlterTable(ObjectKind.MaterializedView, position);
+            return ParseAlterTable(relation.Value, position);
         }
 
         if (AcceptWord("sequence"))

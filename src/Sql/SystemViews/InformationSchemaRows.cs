@@ -20,7 +20,9 @@ internal static class InformationSchemaRows
         rows["information_schema.character_sets"] = CharacterSets;
     }
 
-    /// <summary>Tables and views that the user has a privilege on, those of the catalogs included; not sequences or materialized views.</summary>
+    /// <summary>
+    /// Tables and views that the user has a privilege on, those of the catalogs included; not sequences or materialized views.
+    /// </summary>
     public static IEnumerable<Relation> TablesAndViews(SystemScan scan) =>
         scan.Catalog.Relations.Where(relation => relation.Kind is RelationKind.Table or RelationKind.View
             && !scan.Catalog.IsOfOtherSession(relation.SchemaOid) && scan.Visible.Shows(relation)).OrderBy(relation => relation.Oid);

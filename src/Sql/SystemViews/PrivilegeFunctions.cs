@@ -138,5 +138,7 @@ internal static class PrivilegeFunctions
 
     /// <summary>Null for an oid that nobody has; 42704 for such a name.</summary>
     private static UserEntry? RoleOf(Datum role, UserCatalog users) =>
-        role.Kind == DatumKind.Int ? users.Users.Concat(users.Predefined).FirstOrDefault(entry => CatalogOids.Role(entry.Id) == (uint)role.AsInt) : users.Get(role.AsText);
+        role.Kind == DatumKind.Int
+            ? users.Users.Concat(users.Predefined).FirstOrDefault(entry => CatalogOids.Role(entry.Id) == (uint)role.AsInt)
+            : users.Get(role.AsText);
 }

@@ -146,7 +146,7 @@ internal static class RelationRows
             .Set("attnum", number)
             .Set("attcacheoff", -1)
             .Set("atttypmod", column.Domain is null ? column.TypeModifier : -1)
-            .Set("attndims", column.Type.IsArray ? 1 : 0)
+            .Set("attndims", column.Type.IsArray ? column.Dimensions : 0)
             .Set("attbyval", byValue)
             .Set("attalign", align)
             .Set("attstorage", storage)

@@ -62,7 +62,10 @@ internal static class ServerRows
         yield return scan.Row().Set("oid", 1664).Set("spcname", "pg_global").Set("spcowner", CatalogOids.Role(1)).Done();
     }
 
-    /// <summary>pg_dumpall makes all roles of pg_authid, and their memberships. Those that every cluster has are left out there, but for admin and the predefined ones, which it skips itself.</summary>
+    /// <summary>
+    /// pg_dumpall makes all roles of pg_authid, and their memberships. Those that every cluster has are left out there, but for admin and
+    /// the predefined ones, which it skips itself.
+    /// </summary>
     private static bool IsDumped(uint role) => role is UserCatalog.Admin or >= UserCatalog.FirstId || PredefinedRoles.Has(role);
 
     private static IEnumerable<Datum[]> RoleSettings(SystemScan scan) => scan.Session.Roles.Where(role => role.Settings.Count > 0)

@@ -25,6 +25,7 @@ internal static class TypeRows
         rows["pg_language"] = Languages;
         rows["pg_cast"] = Casts;
         OperatorClasses.AddTo(rows);
+        OperatorRows.AddTo(rows);
     }
 
     /// <summary>Their oids are below those of users' objects, or pg_dump would write them. The functions of casts are not in pg_proc.</summary>

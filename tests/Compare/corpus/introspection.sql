@@ -75,3 +75,12 @@ select v.xmin is null from versions_read r left join versioned v on v.id = r.id 
 delete from versioned v using versions_read r where r.id = v.id and v.xmin::text = r.version returning v.id;
 select xmin from (select * from versioned) s;
 drop table versioned, versions_read;
+
+-- Declared dimensions, operators, and the key that a view groups by.
+create table in_grid (id int primary key, line int[], grid int[][], name text);
+alter table in_grid alter line type text[][][];
+select attname, attndims from pg_attribute where attrelid = 'in_grid'::regclass and attnum > 0 order by attnum;
+select oprkind, oprresult::regtype from pg_operator where oprname = '+' and oprleft = 'int4'::regtype and oprright = 'int4'::regtype;
+create view in_grouped as select id, name, count(*) from in_grid group by id;
+select c.conname from pg_depend d join pg_constraint c on c.oid = d.refobjid and d.refclassid = 'pg_constraint'::regclass join pg_rewrite r on r.oid = d.objid where r.ev_class = 'in_grouped'::regclass;
+drop table in_grid cascade;

@@ -6,7 +6,9 @@ using static Picodata.Sql.BindErrors;
 
 namespace Picodata.Sql;
 
-/// <summary>Binds tablefunc's <c>crosstab</c> in FROM, whose columns the statement defines, and <c>crosstab2</c> to <c>crosstab4</c>.</summary>
+/// <summary>
+/// Binds tablefunc's <c>crosstab</c> in FROM, whose columns the statement defines, and <c>crosstab2</c> to <c>crosstab4</c>.
+/// </summary>
 internal static class CrosstabBinder
 {
     /// <summary>False when a user's function has the name.</summary>

@@ -33,7 +33,8 @@ internal static class SubscriptBinder
         if (operand.Type == SqlType.Point && chain is [{ IsSlice: false }])
         {
             BoundExpression index = ArraySubscripts(SqlType.ArrayOf(SqlType.Float8), chain, frame)[0].Upper!;
-            return CallFunctions.Scalar("point_coordinate", [operand, index], SqlType.Float8, (a, _) => PointFunctions.Coordinate(a[0], a[1]));
+            return CallFunctions.Scalar("point_coordinate", [operand, index], SqlType.Float8, (a, _) =>
+                PointFunctions.Coordinate(a[0], a[1]));
         }
 
         BoundIndex[] indexes = ArraySubscripts(operand.Type, chain, frame);
@@ -105,7 +106,9 @@ internal static class SubscriptBinder
         };
     }
 
-    /// <summary>Binds a member as json. The state of an instance is a pair of known types, which Picodata's scripts compare and sort.</summary>
+    /// <summary>
+    /// Binds a member as json. The state of an instance is a pair of known types, which Picodata's scripts compare and sort.
+    /// </summary>
     public static BoundExpression BindJsonMember(SubscriptExpr subscript, ExpressionFrame frame)
     {
         bool isOfState = subscript.Operand is ColumnExpr named && ExpressionBinder.Bind(named, frame) is BoundColumn column

@@ -11,6 +11,9 @@ public sealed partial class CatalogSnapshot
     /// <summary>Null for a relation that is neither partitioned nor a partition.</summary>
     internal Partition? PartitionOf(Relation? relation) => relation is TableDef { IsInTree: true } ? PartitionOf(relation.Oid) : null;
 
+    /// <summary>The topmost table above a partition; any other table itself.</summary>
+    internal TableDef RootOf(TableDef table) => PartitionOf(table)?.Root.Table ?? table;
+
     /// <inheritdoc cref="PartitionOf(Relation?)"/>
     internal Partition? PartitionOf(uint oid)
     {

@@ -23,7 +23,7 @@ internal static class BuiltInRoutines
         Trigger(3, "suppress_redundant_updates_trigger", """
             BEGIN
                 IF (tg_when, tg_level, tg_op) <> ('BEFORE', 'ROW', 'UPDATE') THEN
-                    RAISE trigger_protocol_violated USING MESSAGE = 'suppress_redundant_updates_trigger must fire BEFORE UPDATE FOR EACH ROW';
+                    RAISE trigger_protocol_violated USING MESSAGE = 'this trigger must fire BEFORE UPDATE FOR EACH ROW';
                 ELSIF pg_catalog.record_image_eq(old, new) THEN
                     RETURN NULL;
                 END IF;
@@ -52,8 +52,8 @@ internal static class BuiltInRoutines
             document text := '';
         BEGIN
             IF tg_when <> 'BEFORE' OR tg_level <> 'ROW' OR tg_op NOT IN ('INSERT', 'UPDATE') OR tg_nargs < 3 THEN
-                RAISE trigger_protocol_violated USING
-                    MESSAGE = 'this trigger must fire BEFORE INSERT OR UPDATE FOR EACH ROW, with a column, a configuration and text columns';
+                RAISE trigger_protocol_violated USING MESSAGE =
+                    'this trigger must fire BEFORE INSERT OR UPDATE FOR EACH ROW, with a column, a configuration and text columns';
             END IF;
             fields := pg_catalog.to_jsonb(new);
             FOR i IN 0 .. tg_nargs - 1 LOOP

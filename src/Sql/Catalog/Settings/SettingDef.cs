@@ -55,7 +55,8 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
     /// <summary>Values that can be done; null for all.</summary>
     public string[]? Only { get; init; }
 
-    private const string PlansByCost = "plans are chosen by cost", OwnMemory = "statements are limited by sql_statement_memory_max", NoDisk = "tables are in memory", NoXml = "xml values are checked as content, and no function makes them",
+    private const string PlansByCost = "plans are chosen by cost", OwnMemory = "statements are limited by sql_statement_memory_max",
+        NoDisk = "tables are in memory", NoXml = "xml values are checked as content, and no function makes them",
         OneLocale = "there is one locale, C";
 
     public static readonly IReadOnlyList<SettingDef> All =

@@ -95,7 +95,8 @@ internal sealed class UserCatalog
         Predefined = [.. PredefinedRoles.All.Where(role => byName.TryAdd(role.Name, role) && byId.TryAdd(role.Id, role))];
         Privileges = privileges.ToArray();
         byGrantee = Privileges.Concat(PredefinedRoles.Privileges).ToLookup(privilege => privilege.GranteeId);
-        granted = [.. Privileges.Concat(PredefinedRoles.Privileges).Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
+        granted = [.. Privileges.Concat(PredefinedRoles.Privileges)
+            .Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
         Defaults = [.. Privileges.Where(DefaultPrivileges.Is)];
         HasColumnPrivileges = Privileges.Any(privilege => privilege.Column > 0);
     }
@@ -182,7 +183,8 @@ internal sealed class UserCatalog
     public bool HasRightsOf(uint userId, uint roleId) => userId == Admin || userId == roleId || (granted.Contains(roleId) && Memberships(userId, inheritedOnly: true).Contains(roleId));
 
     /// <summary>Whether a user may see the statements and statistics of another.</summary>
-    public bool SeesActivityOf(uint userId, uint otherId) => HasRightsOf(userId, otherId) || HasRightsOf(userId, PredefinedRoles.ReadAllStats);
+    public bool SeesActivityOf(uint userId, uint otherId) =>
+        HasRightsOf(userId, otherId) || HasRightsOf(userId, PredefinedRoles.ReadAllStats);
 
     /// <summary>Whether granting <paramref name="role"/> to <paramref name="grantee"/> would make a role its own member.</summary>
     public bool WouldLoop(uint role, uint grantee) => role == grantee || Memberships(role, inheritedOnly: false).Contains(grantee);

@@ -572,6 +572,11 @@ internal sealed partial class AlterTable
         }
 
         ChangeDomain(ordinal, declared);
+        if (Math.Max(change.Type.ArrayDimensions, 1) is var dimensions && dimensions != old.Dimensions)
+        {
+            Reload();
+            context.PutTable(table, table.Name, Changed(ordinal, column => column with { Dimensions = dimensions }));
+        }
     }
 
     private void ConvertColumn(AlterTypeAction change, int ordinal, SqlType type, int modifier)

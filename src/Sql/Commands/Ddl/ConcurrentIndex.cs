@@ -104,7 +104,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
     }
 
     /// <summary>Users of a partition lock its root first, and so does every change of a partition's rows or trees.</summary>
-    private static TableDef LockedFor(DdlContext context, TableDef table) => context.Catalog.PartitionOf(table)?.Root.Table ?? table;
+    private static TableDef LockedFor(DdlContext context, TableDef table) => context.Catalog.RootOf(table);
 
     /// <param name="needsTree">A search index needs no lock on the table.</param>
     private string? Obstacle(DdlContext context, TableDef table, IndexDefinition definition, bool needsTree) =>

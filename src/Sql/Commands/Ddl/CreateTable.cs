@@ -205,7 +205,13 @@ internal sealed class CreateTable
         _ = ColumnCodec.For(type);
         ColumnRules.Check(context, definition, type);
         bool isUnsigned = written.Name.Name == "unsigned" && written.ArrayDimensions == 0;
-        return new ColumnDef(definition.Name, type) { Ordinal = ordinal, TypeModifier = modifier, FieldType = isUnsigned ? FieldType.Unsigned : ColumnCodec.FormatType(DomainType.BaseOf(type)) }.WithDeclaredType(type);
+        return new ColumnDef(definition.Name, type)
+        {
+            Ordinal = ordinal,
+            TypeModifier = modifier,
+            Dimensions = Math.Max(written.ArrayDimensions, 1),
+            FieldType = isUnsigned ? FieldType.Unsigned : ColumnCodec.FormatType(DomainType.BaseOf(type)),
+        }.WithDeclaredType(type);
     }
 
     public static bool IsSerial(TypeName type) => type.Name.Name is "serial" or "bigserial" or "smallserial" or "serial4" or "serial8" or "serial2";

@@ -337,7 +337,7 @@ internal sealed partial class DdlContext
     public void LockDefinition(TableDef table)
     {
         LockCatalog();
-        Locks.Exclude(CatalogPart.Definition((Catalog.PartitionOf(table)?.Root.Table ?? table).Oid));
+        Locks.Exclude(CatalogPart.Definition(Catalog.RootOf(table).Oid));
     }
 
     // ---- rows kept beside the storage's

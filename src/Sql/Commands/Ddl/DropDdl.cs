@@ -20,7 +20,8 @@ internal static class DropDdl
         // partitions go with their parents; views that read others of the list go first
         Relation?[] named = [.. statement.Names.Select(context.Find)];
         IEnumerable<ObjectName> names = statement.Names.Where((_, i) => !PartitionDdl.IsBelowOneOf(context, named[i], named));
-        foreach (ObjectName name in names.OrderBy(name => context.Find(name)?.Query is { } view ? ViewDdl.Using(context, view, null).Count() : 0))
+        foreach (ObjectName name in names.OrderBy(name =>
+            context.Find(name)?.Query is { } view ? ViewDdl.Using(context, view, null).Count() : 0))
         {
             One(context, statement, name, named);
             context.Reload();

@@ -54,7 +54,7 @@ internal static class KeyDependents
         List<TableDef> tables = [.. statement.Tables.SelectMany(name => PartitionDdl.Truncated(context, context.Table(name, AccessCommand.Truncate), name.IsOnly)).Distinct()];
         for (int i = 0; i < tables.Count; i++)
         {
-            TableDef table = context.Catalog.PartitionOf(tables[i])?.Root.Table ?? tables[i];
+            TableDef table = context.Catalog.RootOf(tables[i]);
             Lock(context, table);
             RequireNoneWaiting(context, table, "TRUNCATE");
             foreach (TableDef child in table.ReferringKeys.Select(key => context.Catalog.FindTableBySpace(key.Space)!).Except(tables).ToArray())

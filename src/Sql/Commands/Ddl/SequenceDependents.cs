@@ -11,7 +11,8 @@ internal static class SequenceDependents
     public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, Func<TableDef, bool>? isDropped = null)
     {
         string what = $"sequence {sequence.Name}";
-        foreach (uint oid in context.Catalog.StoredQueries.Where(view => Names(context, view.Text, sequence)).Select(view => view.Oid).ToArray())
+        foreach (uint oid in context.Catalog.StoredQueries.Where(view => Names(context, view.Text, sequence)).Select(view => view.Oid)
+            .ToArray())
         {
             if (context.Catalog.FindRelation(oid) is { } view)
             {

@@ -84,9 +84,11 @@ internal static class ViewDdl
     }
 
     /// <summary>Views that use a column of a table, or the table when <paramref name="ordinal"/> is null.</summary>
-    public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) => context.Catalog.StoredQueries.Where(view =>
-        view.Oid != relation.Oid && ViewQueries.TryBind(context.BinderOfTexts(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
-        && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
+    public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) =>
+        context.Catalog.StoredQueries.Where(view =>
+            view.Oid != relation.Oid && ViewQueries.TryBind(context.BinderOfTexts(), view) is BoundQuery query
+            && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
+            && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
 
     /// <summary>The ordinals of a relation's columns that a query uses.</summary>
     public static HashSet<int> UsedColumns(BoundQuery query, Relation relation)

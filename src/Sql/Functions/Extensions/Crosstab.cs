@@ -16,7 +16,9 @@ internal interface IArgumentQueries
 /// <summary>Pivots the rows of a query into <paramref name="columns"/>. Adjacent rows with the same first column make one row.</summary>
 internal sealed class Crosstab(IReadOnlyList<RangeColumn> columns, TypeContext context)
 {
-    /// <summary>The source has a name, a category and a value. The values fill the columns from the left, whatever their categories are.</summary>
+    /// <summary>
+    /// The source has a name, a category and a value. The values fill the columns from the left, whatever their categories are.
+    /// </summary>
     public IEnumerable<Datum[]> InOrder(QueryRows source)
     {
         if (source.Rows.Count == 0)
@@ -91,7 +93,8 @@ internal sealed class Crosstab(IReadOnlyList<RangeColumn> columns, TypeContext c
         }
     }
 
-    private static DbException BadSource(string detail) => new(SqlStates.InvalidParameterValue, "invalid source data SQL statement", detail);
+    private static DbException BadSource(string detail) =>
+        new(SqlStates.InvalidParameterValue, "invalid source data SQL statement", detail);
 
     private static bool IsAlike(RangeColumn column, SqlType type) => NarrowIntegers.DifferInWidthOnly(column.Type, type);
 

@@ -519,7 +519,7 @@ internal sealed class StatementRunner(
             await spread.FixMomentAsync().ConfigureAwait(false);
             TableDef table = find();
             ExecutionContext context = SideContext(current);
-            TableDef root = transaction.Catalog.Catalog.PartitionOf(table)?.Root.Table ?? table;
+            TableDef root = transaction.Catalog.Catalog.RootOf(table);
             Task? wait = current.LockTable(root.SpaceId, mode).Wait ?? current.LockTable(table.SpaceId, mode).Wait;
             if (wait is null && current is { HasView: true, KeepsView: false })
             {

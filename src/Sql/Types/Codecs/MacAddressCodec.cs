@@ -25,7 +25,8 @@ internal sealed partial class MacAddressCodec(SqlType type) : PositionCodec(type
 
         CaptureCollection bytes = match.Groups["byte"].Captures;
         ulong number =
-            bytes.Aggregate(0UL, (high, next) => (high << 8) | byte.Parse(next.ValueSpan, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+            bytes.Aggregate(0UL, (high, next) =>
+                (high << 8) | byte.Parse(next.ValueSpan, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
         bool hasOneSeparator = !isLong || match.Groups["separator"].Captures.DistinctBy(one => one.Value).Count() <= 1;
         return bytes.Count is 6 or 8 && hasOneSeparator
             ? Of(Type, isLong && bytes.Count == 6 ? Widen(number) : number)

@@ -59,7 +59,8 @@ internal sealed class MoneyCodec() : CustomCodec(SqlType.Money)
     internal override void WriteStored(in Datum value, IBufferWriter<byte> output) =>
         Write(value.As<MoneyValue>().Cents ^ long.MinValue, output);
 
-    internal override Datum ReadStored(ReadOnlySpan<byte> bytes) => MoneyValue.Of(BinaryPrimitives.ReadInt64BigEndian(bytes) ^ long.MinValue);
+    internal override Datum ReadStored(ReadOnlySpan<byte> bytes) =>
+        MoneyValue.Of(BinaryPrimitives.ReadInt64BigEndian(bytes) ^ long.MinValue);
 
     private static void Write(long number, IBufferWriter<byte> output)
     {

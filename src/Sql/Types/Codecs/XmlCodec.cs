@@ -36,7 +36,8 @@ internal sealed partial class XmlCodec() : CustomCodec(SqlType.Xml)
         };
         try
         {
-            using var reader = XmlReader.Create(new StringReader(text), settings, new XmlParserContext(null, new AnyPrefix(), null, default));
+            using var reader =
+                XmlReader.Create(new StringReader(text), settings, new XmlParserContext(null, new AnyPrefix(), null, default));
             while (reader.Read())
             {
                 RunningStatement.ThrowIfCancelled();

@@ -43,7 +43,8 @@ internal sealed class MaterializedViewCommands(
         return tag;
     }
 
-    private static string Filling(TableDef view) => $"INSERT INTO {Identifiers.Qualify(view.Schema, view.Name)} ({view.Materialized!.Text}\n)";
+    private static string Filling(TableDef view) =>
+        $"INSERT INTO {Identifiers.Qualify(view.Schema, view.Name)} ({view.Materialized!.Text}\n)";
 
     /// <summary>
     /// Writes only the rows that differ. The INSERT reads the result of the DELETE, so a changed row's key is free by then.
@@ -56,7 +57,8 @@ internal sealed class MaterializedViewCommands(
         IEnumerable<string> keys =
             MaterializedViewDdl.MatchingIndex(view)!.Keys.Select(key => Identifiers.Quote(view.Columns[key.Ordinal].Name));
         string Row(string alias) => $"ROW({string.Join(", ", columns.Select(column => $"{alias}.{column}"))})";
-        string isSame = string.Concat(keys.Select(key => $"n.{key} = o.{key} AND ")) + $"pg_catalog.record_image_eq({Row("n")}, {Row("o")})";
+        string isSame =
+            string.Concat(keys.Select(key => $"n.{key} = o.{key} AND ")) + $"pg_catalog.record_image_eq({Row("n")}, {Row("o")})";
         return $"""
             WITH fresh ({string.Join(", ", columns)}) AS MATERIALIZED ({view.Materialized!.Text}
             ), deleted AS (

@@ -40,8 +40,8 @@ internal static class MaterializedViewDdl
     {
         if (context.Find(refresh.Name) is { Kind: not RelationKind.MaterializedView } other)
         {
-            throw new DbException(
-                other is TableDef ? SqlStates.FeatureNotSupported : SqlStates.WrongObjectType, $"\"{other.Name}\" is not a materialized view");
+            string state = other is TableDef ? SqlStates.FeatureNotSupported : SqlStates.WrongObjectType;
+            throw new DbException(state, $"\"{other.Name}\" is not a materialized view");
         }
 
         TableDef table = context.TableToChange(refresh.Name, AccessCommand.Refresh);
@@ -102,7 +102,8 @@ internal static class MaterializedViewDdl
             RequireKind(relation, statement.Kind.Word());
         }
 
-        if (relation is { Kind: RelationKind.MaterializedView } && statement.Actions.FirstOrDefault(action => !Applies(action)) is { } other)
+        if (relation is { Kind: RelationKind.MaterializedView }
+            && statement.Actions.FirstOrDefault(action => !Applies(action)) is { } other)
         {
             throw new DbException(
                 SqlStates.WrongObjectType, $"this action of ALTER cannot be performed on relation \"{relation.Name}\"",
@@ -110,8 +111,8 @@ internal static class MaterializedViewDdl
         }
     }
 
-    private static bool Applies(AlterAction action) =>
-        action is RenameAction or RenameColumnAction or OwnerAction or SetSchemaAction or SetParametersAction or MarkAction or IgnoredAction;
+    private static bool Applies(AlterAction action) => action
+        is RenameAction or RenameColumnAction or OwnerAction or SetSchemaAction or SetParametersAction or MarkAction or IgnoredAction;
 
     private static void CheckConcurrent(TableDef table, RefreshStatement refresh)
     {
