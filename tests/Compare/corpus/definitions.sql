@@ -120,7 +120,7 @@ truncate _d restart identity;
 insert into _d values (default), (default) returning *;
 rollback;
 select * from _d;
-drop {{function if exists nosuch(int)|type if exists nosuch|trigger if exists nosuch on _d|materialized view if exists nosuch}};
+drop {{function if exists nosuch(int)|type if exists nosuch|trigger if exists nosuch on _d|materialized view if exists nosuch|collation if exists nosuch}};
 drop table _d;
 
 -- the sequence of a serial column, in another table's default
