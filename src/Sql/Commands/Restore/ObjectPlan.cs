@@ -191,14 +191,6 @@ internal sealed class ObjectPlan
             }
         }
 
-        foreach ((CatalogObject one, uint[] needs) in others.Where(other => other.Object.Definition is TableDef { Materialized: not null }))
-        {
-            if (returned.Overlaps(needs) && !places.IsRestored(one.Oid) && FindExisting(one) is null)
-            {
-                report.LeaveOut(one, "it is a materialized view, which has rows of its own; name it with --table to restore it");
-            }
-        }
-
         ILookup<uint, CatalogObject> existing = CatalogListing.Of(present).ToLookup(one => one.Oid);
         foreach ((CatalogObject part, uint[] needs) in others.Where(other => other.Object.Kind.Scope == KindScope.Part))
         {

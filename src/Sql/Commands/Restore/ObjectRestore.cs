@@ -32,12 +32,17 @@ internal sealed class ObjectRestore : IDisposable
 
     /// <summary>Creates an empty space for each table. Returns them by the spaces of the past.</summary>
     /// <param name="isPlan">The spaces get no rows, so no tier is claimed for them.</param>
-    public Dictionary<uint, uint> Stage(DdlContext context, bool isPlan) =>
-        StagedTables.Create(context, Roots(context), isPlaced: !isPlan);
+    public Dictionary<uint, uint> Stage(DdlContext context, bool isPlan)
+    {
+        RestoreRoots roots = Roots(context);
+        roots.Include(LostMaterializedViews.Find(roots, context.Catalog));
+        return StagedTables.Create(context, roots, isPlaced: !isPlan);
+    }
 
     public RestoreLine[] Finish(DdlContext context, IReadOnlyDictionary<uint, uint> staged)
     {
         RestoreRoots roots = Roots(context);
+        roots.Include(staged.Keys.Select(space => roots.Find(CatalogOids.Table(space))!).Where(table => !roots.Has(table.Oid)));
         var report = new RestoreReport();
         var places = new Relocation(past, roots.Database, followsTables: request.Wishes[0].From.Table is null);
         var plan = new ObjectPlan(context, roots, places, report);

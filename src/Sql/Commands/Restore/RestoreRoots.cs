@@ -2,7 +2,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql.Commands;
 
-/// <summary>The objects that a request names, with those that belong to them. Depends on the past alone.</summary>
+/// <summary>The objects that a request names, with those that belong to them.</summary>
 internal sealed class RestoreRoots
 {
     private readonly Dictionary<uint, (CatalogObject Object, ObjectWish Wish)> roots = [];
@@ -59,6 +59,16 @@ internal sealed class RestoreRoots
 
     /// <summary>Any object of the past that has an oid of its own; null for other oids.</summary>
     public CatalogObject? Find(uint oid) => wholes.GetValueOrDefault(oid);
+
+    /// <summary>Adds tables that the request does not name. They keep their names.</summary>
+    public void Include(IEnumerable<CatalogObject> tables)
+    {
+        foreach (CatalogObject table in tables)
+        {
+            ObjectPath path = Past.PathOf(table)!;
+            Add(table, new ObjectWish(path, path));
+        }
+    }
 
     private void Add(CatalogObject one, ObjectWish wish)
     {
