@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -10,29 +9,6 @@ namespace Picodata.Sql;
 /// <param name="Text">The query, stored as that of a view is.</param>
 internal sealed record MaterializedView(string Text, bool IsPopulated)
 {
-    /// <summary>Refuses a statement that writes or locks the rows of a materialized view, or reads one that is not populated.</summary>
-    /// <param name="filled">The oid of the view that the statement refreshes; else 0.</param>
-    public static void Check(RelationAccess access, uint filled)
-    {
-        if (access.Relation is not TableDef { Materialized: { } view } table || table.Oid == filled)
-        {
-            return;
-        }
-
-        if (access.Writes || access.Locks)
-        {
-            throw new DbException(
-                SqlStates.WrongObjectType, $"cannot {(access.Writes ? "change" : "lock rows in")} materialized view \"{table.Name}\"");
-        }
-
-        if (!view.IsPopulated)
-        {
-            throw new DbException(
-                SqlStates.ObjectNotInPrerequisiteState, $"materialized view \"{table.Name}\" has not been populated",
-                hint: "Use the REFRESH MATERIALIZED VIEW command.");
-        }
-    }
-
     public static MaterializedView Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();

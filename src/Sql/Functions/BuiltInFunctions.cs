@@ -3,7 +3,7 @@ namespace Picodata.Sql.Functions;
 /// <summary>The lists of built-in functions.</summary>
 internal static class BuiltInFunctions
 {
-    internal static IReadOnlyList<FunctionDef> Make()
+    internal static FunctionBuilder Make()
     {
         var builder = new FunctionBuilder();
         TextFunctions.Add(builder);
@@ -42,6 +42,6 @@ internal static class BuiltInFunctions
         builder.AddAll(
             FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add, XmlFunctions.Add);
         ExtensionFunctions.Add(builder);
-        return builder.Functions;
+        return builder;
     }
 }

@@ -58,9 +58,6 @@ public sealed class FunctionDef
 
     public FunctionKind Kind { get; init; }
 
-    /// <summary>Set by <see cref="FunctionBuilder.AddAll"/>.</summary>
-    internal FunctionOrigin Origin { get; set; }
-
     /// <summary>Types of the fixed parameters; may be polymorphic (anyelement, anyarray, anycompatible, any).</summary>
     public required IReadOnlyList<SqlType> Parameters { get; init; }
 

@@ -23,10 +23,17 @@ public sealed class FunctionTable
 
     private static FunctionTable MakeBuiltIn()
     {
-        var table = new FunctionTable();
-        table.AddAll(BuiltInFunctions.Make());
+        FunctionBuilder builder = BuiltInFunctions.Make();
+        var table = new FunctionTable { Origins = builder.Origins };
+        table.AddAll(builder.Functions);
         return table;
     }
+
+    private Dictionary<FunctionDef, FunctionOrigin> Origins { get; init; } = [];
+
+    /// <summary>The earliest origin among the functions of a name.</summary>
+    internal FunctionOrigin OriginOf(string name) =>
+        Named(name).Select(function => Origins.GetValueOrDefault(function)).DefaultIfEmpty().Min();
 
     /// <summary>Adds a function. Thread-safe; 42723 when the name has these parameter types already.</summary>
     public void Register(FunctionDef function) => AddAll([function]);

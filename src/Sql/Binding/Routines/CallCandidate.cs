@@ -19,8 +19,7 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
     {
         CheckNames(call);
         var candidates = new List<CallCandidate>();
-        bool comesLast = ExtensionFunctions.HasName(call.Name.Name)
-            || builtIn.Named(call.Name.Name).All(function => function.Origin != FunctionOrigin.Released);
+        bool comesLast = ExtensionFunctions.HasName(call.Name.Name) || builtIn.OriginOf(call.Name.Name) != FunctionOrigin.Released;
         foreach (SchemaDef schema in catalog.SchemasOfFunctions(call.Name.Schema)
             .OrderBy(schema => comesLast && schema.Oid == CatalogOids.PgCatalog))
         {

@@ -14,7 +14,7 @@ internal static class ExtensionFunctions
 
     /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
     public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
-        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(function => function.Origin == FunctionOrigin.Extension));
+        || FunctionTable.BuiltIn.OriginOf(name) == FunctionOrigin.Extension;
 
     public static bool Lacks(string name) => Missing.Contains(name);
 

@@ -248,7 +248,7 @@ internal sealed class SessionPlans(
         foreach (RelationAccess access in bound.Accesses)
         {
             WaitingTables.RequireRows(access.Relation);
-            MaterializedView.Check(access, statement.NewTable);
+            MaterializedViewAccess.Check(access, statement.NewTable);
         }
 
         var planner = new Planner(spread.RowsOf, engine.Options.Shards is null ? null : spread.IsSpread)
