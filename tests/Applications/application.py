@@ -4,6 +4,7 @@ A program is run in a folder that it keeps the application's files in, with the 
   NAME.py begin   makes a user and a database, migrates, uses the application, restarts it and looks for its data
   NAME.py again   starts it, looks for its data, and writes some more
 "begin REPLICASET" places the database at that replicaset.
+A library has no server: a program in its own language uses it, and is started anew for each step.
 """
 from __future__ import annotations
 
@@ -12,6 +13,7 @@ import contextlib
 import http.cookiejar
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -19,7 +21,7 @@ import sys
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -63,20 +65,71 @@ class Client:
         return json.loads(text) if text and answer.headers.get_content_type() == "application/json" else text
 
 
-class Application:
+class Program:
     name: str
     """Also that of its user and its database."""
 
+    def __init__(self) -> None:
+        self.folder = Path.cwd()
+        self.url = f"postgresql://{self.name}:{PASSWORD}@{HOST}:{PORT}/{self.name}"
+        self.environment = {
+            "PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": str(self.folder), "LANG": "C.UTF-8", "DO_NOT_TRACK": "1", "AWS_EC2_METADATA_DISABLED": "true",
+        }
+        self.user: str | None = None
+
+    def begin(self) -> None:
+        raise NotImplementedError
+
+    def again(self) -> None:
+        raise NotImplementedError
+
+    def command(self, *words: str) -> str:
+        done = subprocess.run(words, env=self.environment, user=self.user, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        assert done.returncode == 0, f"{' '.join(words)} ended with {done.returncode}:\n{done.stdout[-6000:]}"
+        return done.stdout
+
+    def main(self) -> None:
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit("told to stop"))
+        if sys.argv[1] == "begin":
+            statements = [f"CREATE ROLE {self.name} WITH LOGIN PASSWORD '{PASSWORD}'", f"CREATE DATABASE {self.name} WITH OWNER {self.name} ENCODING 'UTF8'"]
+            statements += [f"ALTER DATABASE {self.name} SET REPLICASET {replicaset}" for replicaset in sys.argv[2:]]
+            subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", *(f"--command={statement}" for statement in statements)], check=True)
+            self.begin()
+        self.again()
+        print("done")
+
+
+class Library(Program):
+    """Its program gets "use" or "check" as the last argument. Both mean what the methods of Application do."""
+
+    def __init__(self, name: str, *program: str) -> None:
+        self.name, self.program = name, program
+        super().__init__()
+        self.environment |= {
+            "DATABASE_URL": self.url, "NODE_PATH": str(INSTALLED / "node_modules"),
+            "CONNECTION_STRING": f"Host={HOST};Port={PORT};Username={name};Password={PASSWORD};Database={name};Include Error Detail=true",
+        }
+
+    @staticmethod
+    def of_dotnet(name: str) -> Library:
+        return Library(name, shutil.which("dotnet") or "dotnet", str(INSTALLED / "dotnet" / "Picodata.Applications.dll"), name)
+
+    def begin(self) -> None:
+        self.command(*self.program, "use")
+
+    def again(self) -> None:
+        self.command(*self.program, "check")
+
+
+class Application(Program):
     health: str
     """A path that answers when it is ready."""
 
     def __init__(self) -> None:
-        self.folder = Path.cwd()
+        super().__init__()
         self.port = free_port()
         self.log = self.folder / "application.log"
-        self.url = f"postgresql://{self.name}:{PASSWORD}@{HOST}:{PORT}/{self.name}"
-        self.environment = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": str(self.folder), "LANG": "C.UTF-8"}
-        self.user: str | None = None
+        self.server = self.configure()
 
     def configure(self) -> list[str]:
         """Writes its settings; gives the command of its server."""
@@ -91,11 +144,6 @@ class Application:
     def check(self, web: Client) -> None:
         """Finds what `use` made, and writes something that a later check does not mind."""
         raise NotImplementedError
-
-    def command(self, *words: str) -> str:
-        done = subprocess.run(words, env=self.environment, user=self.user, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-        assert done.returncode == 0, f"{' '.join(words)} ended with {done.returncode}:\n{done.stdout[-6000:]}"
-        return done.stdout
 
     @contextlib.contextmanager
     def serving(self, command: list[str]) -> Iterator[Client]:
@@ -129,24 +177,19 @@ class Application:
                 return
             time.sleep(0.2)
 
-    def main(self) -> None:
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit("told to stop"))
-        command = self.configure()
-        if sys.argv[1] == "begin":
-            statements = [f"CREATE ROLE {self.name} WITH LOGIN PASSWORD '{PASSWORD}'", f"CREATE DATABASE {self.name} WITH OWNER {self.name} ENCODING 'UTF8'"]
-            statements += [f"ALTER DATABASE {self.name} SET REPLICASET {replicaset}" for replicaset in sys.argv[2:]]
-            subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", *(f"--command={statement}" for statement in statements)], check=True)
-            self.migrate()
-            with self.serving(command) as web:
-                self.use(web)
-        with self.serving(command) as web:
+    def begin(self) -> None:
+        self.migrate()
+        with self.serving(self.server) as web:
+            self.use(web)
+
+    def again(self) -> None:
+        with self.serving(self.server) as web:
             self.check(web)
-        print("done")
 
 
-def until(what: str, condition: Any) -> None:
+def until(what: str, condition: Callable[[], object], seconds: float = 120) -> None:
     """For what an application does in the background."""
-    end = time.monotonic() + 120
+    end = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < end, f"not in time: {what}"
         time.sleep(0.2)

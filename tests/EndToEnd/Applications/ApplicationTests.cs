@@ -36,10 +36,30 @@ public sealed partial class ApplicationTests : IDisposable
     }
 
     [Theory]
+    [InlineData("Airflow")]
+    [InlineData("Hangfire")]
+    [InlineData("Marten")]
+    [InlineData("PgBoss")]
+    [InlineData("Prefect")]
+    [InlineData("Wolverine")]
+    public async Task An_application_runs_on_one_replicaset(string application)
+    {
+        Installed("complete");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await RunAsync(application, "begin", instance);
+    }
+
+    [Theory]
+    [InlineData("Airflow", "log")]
     [InlineData("Gitea", "comment")]
+    [InlineData("Hangfire", "hangfire.job")]
+    [InlineData("Marten", "mt_doc_person")]
     [InlineData("MLflow", "metrics")]
+    [InlineData("PgBoss", "boss.queue")]
+    [InlineData("Prefect", "events")]
     [InlineData("Redmine", "issues")]
     [InlineData("Unleash", "features")]
+    [InlineData("Wolverine", "baskets")]
     public async Task An_application_runs_on_two_replicasets_and_outlasts_kill_and_restore(string application, string table)
     {
         string backup;
