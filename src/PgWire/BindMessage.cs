@@ -18,6 +18,22 @@ internal static class BindMessage
     /// </summary>
     public static (Datum[] Parameters, short[] ResultFormats) Read(ref MessageParser message, IPreparedStatement statement, TypeContext context)
     {
+        (Datum[] parameters, short[] resultFormats) = (ReadParameters(ref message, statement, context), ReadFormats(ref message));
+        message.End();
+        return (parameters, resultFormats);
+    }
+
+    /// <summary>The same for a FunctionCall message behind its oid.</summary>
+    public static (Datum[] Arguments, short ResultFormat) ReadCall(ReadOnlySpan<byte> body, IPreparedStatement call, TypeContext context)
+    {
+        var message = new MessageParser(body);
+        (Datum[] arguments, short format) = (ReadParameters(ref message, call, context), Checked(message.UInt16()));
+        message.End();
+        return (arguments, format);
+    }
+
+    private static Datum[] ReadParameters(ref MessageParser message, IPreparedStatement statement, TypeContext context)
+    {
         short[] formats = ReadFormats(ref message);
         int count = message.UInt16();
         if (formats.Length > 1 && formats.Length != count)
@@ -46,9 +62,7 @@ internal static class BindMessage
             }
         }
 
-        short[] resultFormats = ReadFormats(ref message);
-        message.End();
-        return (parameters, resultFormats);
+        return parameters;
     }
 
     private static Datum ReadValue(ReadOnlySpan<byte> bytes, SqlType type, short format, TypeContext context)

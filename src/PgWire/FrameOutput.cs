@@ -33,7 +33,7 @@ internal abstract class FrameOutput(FrameWriter writer) : ISessionOutput
         writer.RowDescription(columns, resultFormats);
     }
 
-    public void Row(ReadOnlySpan<Datum> values)
+    public virtual void Row(ReadOnlySpan<Datum> values)
     {
         RowEncoder? rows = encoder;
         if (rows is null || !ReferenceEquals(rows.Columns, resultColumns) || !SameFormats(rows.Formats, resultFormats))
@@ -44,7 +44,7 @@ internal abstract class FrameOutput(FrameWriter writer) : ISessionOutput
         rows.Write(values, writer);
     }
 
-    public void CommandComplete(string tag) => writer.CommandComplete(tag);
+    public virtual void CommandComplete(string tag) => writer.CommandComplete(tag);
 
     public void EmptyQuery() => writer.Empty((byte)'I');
 

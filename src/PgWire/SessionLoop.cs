@@ -320,8 +320,6 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 return default;
             case SessionNotes.Type when Notes?.Hear(body.Span) is { } heard:
                 return heard;
-            case (byte)'F':
-                throw new DbException(SqlStates.FeatureNotSupported, "function call messages are not supported", hint: "use SELECT");
             default:
                 return Messages.HandleAsync(type, body);
         }

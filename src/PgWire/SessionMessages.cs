@@ -33,6 +33,8 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
                 return default;
             case (byte)'S':
                 return SyncAsync(body);
+            case (byte)'F':
+                return CallAsync(body);
             default:
                 throw FatalException.Protocol($"unexpected message type {type}");
         }
@@ -62,6 +64,14 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
         new MessageParser(body.Span).End();
         SessionKnows = true;
         return session.SyncAsync(output, default);
+    }
+
+    private async ValueTask CallAsync(ReadOnlyMemory<byte> body)
+    {
+        var call = new FunctionCallMessage(session, writer, output);
+        await call.RunAsync(body).ConfigureAwait(false);
+        await SyncAsync(default).ConfigureAwait(false);
+        call.Answer();
     }
 
     private ValueTask ParseAsync(ReadOnlyMemory<byte> body)

@@ -48,6 +48,7 @@ internal static class Commands
     public static Task<int> RunAsync(string[] args)
     {
         ForgetEmptyVariables();
+        Picodata.Storage.IcuLibrary.FileName = Environment.GetEnvironmentVariable("PICODATA_ICU_LIBRARY");
         RootCommand root = Create();
         ParseResult parsed;
         try

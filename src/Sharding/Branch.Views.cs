@@ -39,6 +39,12 @@ public sealed partial class Branch
         return image?.Activity;
     }
 
+    public ValueTask ExportViewAsync(long cut)
+    {
+        reign.Cuts.Export(cut, transaction, database.ShareView(transaction));
+        return default;
+    }
+
     public ValueTask<CutPosition> ConfirmCutAsync() => Image.ConfirmAsync(statement);
 
     public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) =>
@@ -52,9 +58,14 @@ public sealed partial class Branch
 
     private async ValueTask<bool> TryUseAsync(long cut, ReadScope scope, Action<SharedView> use)
     {
-        if (reign.Cuts.TryGetValue(cut, out PlaceCut? open))
+        if (reign.Cuts.Find(cut) is { } open)
         {
             return await open.TryUseAsync(scope, use, statement).ConfigureAwait(false);
+        }
+
+        if (reign.Cuts.TryUseExported(cut, use))
+        {
+            return true;
         }
 
         // The cut may be at this primary's successor.
@@ -65,6 +76,11 @@ public sealed partial class Branch
     private ValueTask EndCutAsync()
     {
         held?.Dispose();
+        if (transaction.KeepsView)
+        {
+            reign.Cuts.Withdraw(transaction);
+        }
+
         (BranchCut? over, image, held) = (image, null, null);
         return over?.DisposeAsync() ?? default;
     }

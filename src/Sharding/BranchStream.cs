@@ -198,6 +198,9 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.Keep:
                 return new BranchReply(await Keep(new MsgPackReader(body.Span)).ConfigureAwait(false) ? 1 : 0, 0, 0, default);
+            case BranchCall.ExportView:
+                await Running.ExportViewAsync(new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
+                return default;
             case BranchCall.TakeBack:
                 await Running.TakeBackAsync().ConfigureAwait(false);
                 return default;

@@ -215,6 +215,9 @@ internal enum BranchCall : byte
     /// <summary>A call of the coordinator, with a future row of <c>_index</c>. Since 0.3.0.</summary>
     DraftIndex = 68,
 
+    /// <summary>The number under which other branches can adopt the view. Since 0.3.0.</summary>
+    ExportView = 69,
+
     /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
     Ask = 96,
 

@@ -87,6 +87,9 @@ public interface IBranch : IAsyncDisposable
     /// <param name="cancel">Ends the waits of this call and of the image's others.</param>
     ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel);
 
+    /// <summary>Offers the branch's view to <see cref="TryBeginStatementAsync"/> of other branches, until this one ends.</summary>
+    ValueTask ExportViewAsync(long cut);
+
     /// <summary>Waits until all commits in the image are acknowledged.</summary>
     ValueTask<CutPosition> ConfirmCutAsync();
 

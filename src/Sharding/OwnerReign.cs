@@ -59,7 +59,7 @@ public sealed class OwnerReign : IAsyncDisposable
     internal PartDesk Desk { get; }
 
     /// <summary>The cuts that are held or open here, by their numbers.</summary>
-    internal ConcurrentDictionary<long, PlaceCut> Cuts { get; } = new();
+    internal OpenCuts Cuts { get; } = new();
 
     /// <summary>Waits for the governor's lease. A primary that may have been deposed cannot vouch for its locks, readers or cuts.</summary>
     internal ValueTask WaitUndeposedAsync(CancellationToken cancel) => ReadWait.Retriable(Database.WaitDurableAsync(0, cancel));

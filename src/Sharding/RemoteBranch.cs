@@ -66,6 +66,12 @@ internal sealed class RemoteBranch : IBranch
         return new OpenAnswer(reply.First != 0, (reply.Second & 1) != 0, (reply.Second & 2) != 0);
     }
 
+    public async ValueTask ExportViewAsync(long cut)
+    {
+        link.Open(BranchCall.ExportView).WriteInt64(cut);
+        await CallAsync().ConfigureAwait(false);
+    }
+
     public async ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel)
     {
         statement = cancel;

@@ -221,6 +221,13 @@ public sealed partial class Database
             return new SharedView(Engine, uses) { Log = uses.HasFlag(ViewUses.Image) ? (pipeline.AppliedClock, LogComponent, pipeline.LogLsn) : null };
     }
 
+    /// <summary>The state that a transaction reads, without its own writes.</summary>
+    public SharedView ShareView(Transaction transaction)
+    {
+        transaction.OpenView();
+        return new SharedView(Engine, transaction.View);
+    }
+
     /// <summary>Rows of the replica-local spaces, in the order of a snapshot: what a new copy of another's rows takes over from the old files.</summary>
     public IReadOnlyList<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> LocalRows()
     {

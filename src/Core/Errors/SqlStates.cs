@@ -148,6 +148,9 @@ public static class SqlStates
     public const string IndeterminateDatatype = "42P18";
     public const string InvalidRecursion = "42P19";
     public const string WindowingError = "42P20";
+    public const string CollationMismatch = "42P21";
+    public const string IndeterminateCollation = "42P22";
+    public const string SnapshotTooOld = "72000";
     public const string WithCheckOptionViolation = "44000";
 
     /// <summary>The disk is full, and the transaction was rolled back. Free some space; writing resumes without a restart.</summary>

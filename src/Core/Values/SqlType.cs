@@ -155,6 +155,16 @@ public sealed partial class SqlType
     public static readonly SqlType Money = new(790, "money", 8, DatumKind.Custom, 'N', 791) { IsAdded = true };
     public static readonly SqlType MacAddr = new(829, "macaddr", 6, DatumKind.Custom, 'U', 1040) { IsAdded = true };
     public static readonly SqlType MacAddr8 = new(774, "macaddr8", 8, DatumKind.Custom, 'U', 775) { IsAdded = true };
+    public static readonly SqlType Lseg = new(601, "lseg", 32, DatumKind.Custom, 'G', 1018) { IsAdded = true };
+    public static readonly SqlType Path = new(602, "path", -1, DatumKind.Custom, 'G', 1019) { IsAdded = true };
+    public static readonly SqlType Box = new(603, "box", 32, DatumKind.Custom, 'G', 1020) { IsAdded = true };
+    public static readonly SqlType Polygon = new(604, "polygon", -1, DatumKind.Custom, 'G', 1027) { IsAdded = true };
+    public static readonly SqlType Line = new(628, "line", 24, DatumKind.Custom, 'G', 629) { IsAdded = true };
+    public static readonly SqlType Circle = new(718, "circle", 24, DatumKind.Custom, 'G', 719) { IsAdded = true };
+    public static readonly SqlType Cid = new(29, "cid", 4, DatumKind.Int, 'U', 1012) { IsAdded = true };
+    public static readonly SqlType Xid8 = new(5069, "xid8", 8, DatumKind.Custom, 'U', 271) { IsAdded = true };
+    public static readonly SqlType PgSnapshot = new(5038, "pg_snapshot", -1, DatumKind.Custom, 'U', 5039) { IsAdded = true };
+    public static readonly SqlType TxidSnapshot = new(2970, "txid_snapshot", -1, DatumKind.Custom, 'U', 2949) { IsAdded = true };
 
     // PostgreSQL has no fixed oids for these. Drivers look a type up by its name only if its oid is above 9999.
     public static readonly SqlType Citext = new(10901, "citext", -1, DatumKind.Custom, 'S', 10902) { Extension = "citext" };
@@ -163,12 +173,22 @@ public sealed partial class SqlType
     public static readonly SqlType Lquery = new(10907, "lquery", -1, DatumKind.Custom, 'U', 10908) { Extension = "ltree" };
     public static readonly SqlType Ltxtquery = new(10909, "ltxtquery", -1, DatumKind.Custom, 'U', 10910) { Extension = "ltree" };
 
+    /// <summary>A text that is compared by a language. Only plans have it: no column and no result does.</summary>
+    public static readonly SqlType Collated = new(10911, "pico_collated", -1, DatumKind.Custom, 'Z', 10912) { IsAdded = true };
+
     /// <summary>Pseudo-types of polymorphic signatures; an expression never has one of them.</summary>
     public static readonly SqlType AnyElement = new(2283, "anyelement", 4, DatumKind.Null, 'P', 0);
     public static readonly SqlType Any = new(2276, "any", 4, DatumKind.Null, 'P', 0);
     public static readonly SqlType AnyNonArray = new(2776, "anynonarray", 4, DatumKind.Null, 'P', 0);
     /// <summary>Like anyelement and anyarray, but arguments are first brought to one common type (PostgreSQL's anycompatible family).</summary>
     public static readonly SqlType AnyCompatible = new(5077, "anycompatible", 4, DatumKind.Null, 'P', 0);
+    public static readonly SqlType AnyEnum = new(3500, "anyenum", 4, DatumKind.Null, 'P', 0) { IsAdded = true };
+    public static readonly SqlType AnyRange = new(3831, "anyrange", -1, DatumKind.Null, 'P', 0) { IsAdded = true };
+    public static readonly SqlType AnyMultirange = new(4537, "anymultirange", -1, DatumKind.Null, 'P', 0) { IsAdded = true };
+    public static readonly SqlType AnyCompatibleNonArray = new(5079, "anycompatiblenonarray", 4, DatumKind.Null, 'P', 0) { IsAdded = true };
+    public static readonly SqlType AnyCompatibleRange = new(5080, "anycompatiblerange", -1, DatumKind.Null, 'P', 0) { IsAdded = true };
+    public static readonly SqlType AnyCompatibleMultirange =
+        new(4538, "anycompatiblemultirange", -1, DatumKind.Null, 'P', 0) { IsAdded = true };
     public static readonly SqlType AnyCompatibleArray = new(5078, "anycompatiblearray", -1, DatumKind.Array, 'P', 0);
 
     private static readonly SqlType[] Scalars =
@@ -181,7 +201,9 @@ public sealed partial class SqlType
         JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,
         Int4Multirange, Int8Multirange, NumMultirange, DateMultirange, TsMultirange, TsTzMultirange,
         AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray, Trigger, RefCursor,
-        Citext, Hstore, Ltree, Lquery, Ltxtquery, Xml, Point, Money, MacAddr, MacAddr8,
+        Citext, Hstore, Ltree, Lquery, Ltxtquery, Xml, Point, Money, MacAddr, MacAddr8, Collated, Xid8, PgSnapshot, TxidSnapshot,
+        Lseg, Path, Box, Polygon, Line, Circle, Cid,
+        AnyEnum, AnyRange, AnyMultirange, AnyCompatibleNonArray, AnyCompatibleRange, AnyCompatibleMultirange,
     ];
 
     private static readonly Dictionary<uint, SqlType> ByOidTable = BuildTable();

@@ -11,6 +11,9 @@ public static class NoCut
 
     /// <summary>A view as release 0.2.0 opens it (<see cref="UpgradeGate"/>).</summary>
     public const long Gated = -1;
+
+    /// <summary>The view that a transaction has exported under a positive number.</summary>
+    public static long Exported(long number) => Gated - number;
 }
 
 /// <summary>A place's answer to HOLD.</summary>

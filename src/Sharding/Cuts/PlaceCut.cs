@@ -26,7 +26,7 @@ internal sealed class PlaceCut : IDisposable
     {
         (this.lease, atHold) = (lease, lease?.Now);
         (this.reign, this.number, hold) = (reign, number, reign.Commits.Begin(length));
-        reign.Cuts[number] = this;
+        reign.Cuts.Add(number, this);
     }
 
     public async ValueTask<HoldAnswer> AnswerHoldAsync(CancellationToken cancel)
@@ -103,7 +103,7 @@ internal sealed class PlaceCut : IDisposable
 
     public void Dispose()
     {
-        reign.Cuts.TryRemove(number, out _);
+        reign.Cuts.Remove(number);
         reign.Commits.Release(hold);
         lock (gate)
         {

@@ -80,7 +80,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public bool TryUseSnapshot(long cut, Transaction local)
     {
-        Snapshot = Reign.Cuts.GetValueOrDefault(cut)?.TryGive(local);
+        Snapshot = Reign.Cuts.Find(cut)?.TryGive(local);
 #if PLANTED_BUGS
         if (PlantedBugs.ReadsSnapshotByNewMap)
         {

@@ -59,6 +59,15 @@ internal sealed class ShardedTransaction : IShardedTransaction
         return views.OpenAsync([.. accesses.Where(access => access.NeedsView)], readsHome);
     }
 
+    public ExportedViews ExportViews(long number) => views.Export(NoCut.Exported(number));
+
+    public async ValueTask ImportViewsAsync(ExportedViews exported, CancellationToken cancel)
+    {
+        places.BeginStatement(cancel);
+        await views.ImportAsync(exported).ConfigureAwait(false);
+        places.EndStatement();
+    }
+
     public void EndStatement() => places.EndStatement();
 
     public void RollbackStatement() => places.EndStatement(takesBack: true);

@@ -32,6 +32,41 @@ internal sealed class StatementViews(ICoordinator coordinator, Transaction local
     /// <summary>Makes a confirmed cut the transaction's snapshot. The local part must have its view.</summary>
     public void UseSnapshot(long cut) => (snapshot, life) = (cut, Life.Open);
 
+    /// <inheritdoc cref="IShardedTransaction.ExportViews"/>
+    public ExportedViews Export(long cut)
+    {
+        if (life != Life.Open || snapshot is not null)
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, "this transaction has no views of all replicasets to export",
+                hint: "call pg_export_snapshot in the first query of a transaction");
+        }
+
+        Place[] open = [.. places.All.Where(place => place.HasView)];
+        return new ExportedViews(
+            cut, [.. open.Select(place => place.Owner.Name)],
+            Task.WhenAll(open.Select(place => place.AskAsync(branch => branch.ExportViewAsync(cut)))));
+    }
+
+    /// <inheritdoc cref="IShardedTransaction.ImportViewsAsync"/>
+    public async ValueTask ImportAsync(ExportedViews exported)
+    {
+        life = Life.Tried;
+        await exported.Ready.WaitAsync(Statement.Cancel).ConfigureAwait(false);
+        foreach (string owner in exported.Owners)
+        {
+            Place place = places.Enter(await places.GetAsync(owner).ConfigureAwait(false));
+            if (!await OpenAt(place, exported.Cut, default).WaitAsync(Statement.Cancel).ConfigureAwait(false))
+            {
+                throw new DbException(
+                    SqlStates.InvalidParameterValue, $"replicaset {owner} no longer has the snapshot",
+                    "The transaction that exported it has ended, or the replicaset has a new primary.");
+            }
+        }
+
+        life = Life.Open;
+    }
+
     /// <summary>Opens what the statement that has just begun is going to read.</summary>
     /// <param name="readsLocal">It also reads tables that are not spread.</param>
     public async ValueTask OpenAsync(ShardAccess[] reads, bool readsLocal)

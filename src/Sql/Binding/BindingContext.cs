@@ -34,6 +34,9 @@ internal sealed class BindingContext(StatementBinding statement, CatalogSnapshot
     /// <summary>True under PostgreSQL's rules. They never apply to a table's stored expressions, whose values may be in the rows.</summary>
     public bool HasPostgresRules => Evaluation.Types.Rules.ArePostgres && !Options.IsFragment && (IsInView || !Catalog.Path.IsOfTexts);
 
+    /// <summary>False in a fragment: its sender has resolved users' operators and casts, and has written built-in ones.</summary>
+    public bool SeesNotations => Catalog.StoredRoutines.HasNotations && !Options.IsFragment;
+
     public FunctionTable Functions => Statement.Functions;
 
     public EvaluationContext Evaluation => Statement.Evaluation;

@@ -9,6 +9,10 @@ internal sealed class BindingNotes
     /// <summary>Expressions before they are converted for their place: a quoted literal has the type <c>unknown</c>. A key of ORDER BY or GROUP BY that names an output is not here.</summary>
     public Dictionary<Expr, BoundExpression> Values { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>The written operators that are users' ones, with the types that their operands are brought to.</summary>
+    public Dictionary<Expr, (StoredOperator Operator, IReadOnlyList<SqlType> Operands)> Operators { get; } =
+        new(ReferenceEqualityComparer.Instance);
+
     /// <summary>What <c>*</c>, <c>t.*</c> and <c>(e).*</c> stand for in a list.</summary>
     public Dictionary<Expr, List<BoundTarget>> Stars { get; } = new(ReferenceEqualityComparer.Instance);
 

@@ -80,6 +80,12 @@ public sealed record BoundExecParameter(int Index, SqlType Type) : BoundExpressi
 /// </summary>
 public sealed record BoundLocal(SqlType Type) : BoundExpression(Type)
 {
+    /// <summary>The expression whose value it gets, for <see cref="Collations"/>. Null when that is not known.</summary>
+    internal BoundExpression? StandsFor { get; init; }
+
+    /// <summary>Without <see cref="StandsFor"/>: the collation of the column whose values it gets.</summary>
+    internal Types.Collation? Collation { get; init; }
+
     /// <summary>The expression with one local in the place of another. Expressions that differ in their own locals only are equal.</summary>
     internal static BoundExpression Rename(BoundExpression expression, BoundLocal? from, BoundLocal? to) =>
         ReferenceEquals(from, to) ? expression : ExpressionRewriter.Rewrite(expression, node => ReferenceEquals(node, from) ? to : null);
@@ -134,7 +140,11 @@ public sealed record BoundCast(BoundExpression Operand, SqlType Type, Cast Cast,
 }
 
 /// <summary>The same value under another type name; no run-time work.</summary>
-public sealed record BoundRelabel(BoundExpression Operand, SqlType Type) : BoundExpression(Type);
+public sealed record BoundRelabel(BoundExpression Operand, SqlType Type) : BoundExpression(Type)
+{
+    /// <summary>Set when it stands for a COLLATE clause. Only the binder reads it (<see cref="Collations"/>).</summary>
+    internal Types.Collation? Collation { get; init; }
+}
 
 /// <summary>All of it; three-valued.</summary>
 public sealed record BoundAnd(IReadOnlyList<BoundExpression> Operands) : BoundExpression(SqlType.Bool)

@@ -160,6 +160,9 @@ public sealed class BoundQuery : BoundStatement
     /// <summary>Of a cursor: tables whose primary keys are its last columns, for WHERE CURRENT OF.</summary>
     public IReadOnlyList<TableDef> CursorTables { get; set; } = [];
 
+    /// <summary>The columns that FETCH computes, with a stored row as their parameters. Null when DECLARE computes all.</summary>
+    public IReadOnlyList<BoundExpression>? CursorOutputs { get; set; }
+
     public override IReadOnlyList<ResultColumn> ResultColumns => Body.Targets.Where(t => !t.IsHidden).Select(t => t.Column).ToArray();
 }
 
@@ -167,7 +170,11 @@ public sealed class BoundQuery : BoundStatement
 public enum RowLockWait : byte { Wait, NoWait, SkipLocked }
 
 /// <summary>A sort key that is one of the targets.</summary>
-public sealed record BoundTargetSort(int Target, bool Descending, bool NullsFirst);
+public sealed record BoundTargetSort(int Target, bool Descending, bool NullsFirst)
+{
+    /// <summary>From a COLLATE clause of the key. <see cref="CollatedOrder"/> applies it; the planner ignores it.</summary>
+    internal Types.Collation? Collation { get; init; }
+}
 
 /// <summary>One output expression.</summary>
 /// <param name="Column">Name, type and origin.</param>

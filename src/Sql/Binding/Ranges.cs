@@ -14,7 +14,10 @@ internal static class Ranges
         for (int i = 0; i < columns.Length; i++)
         {
             ColumnDef column = relation.Columns[i];
-            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(i + 1));
+            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(i + 1))
+            {
+                Collation = relation is VirtualTableDef or TableDef { IsSystem: true } ? Collation.C : column.Collation,
+            };
         }
 
         return columns;
@@ -22,7 +25,11 @@ internal static class Ranges
 
     /// <summary>Returns a query's output column as the column of a range.</summary>
     public static RangeColumn ColumnOfOutput(ResultColumn output, string name) =>
-        new(name, output.Type, output.TypeModifier, false, output.TableOid, output.ColumnNumber) { IsUnnamed = output.IsUnnamed };
+        new(name, output.Type, output.TypeModifier, false, output.TableOid, output.ColumnNumber)
+        {
+            IsUnnamed = output.IsUnnamed,
+            Collation = output.Collation,
+        };
 
     /// <summary>Builds a range with the source's alias and column aliases.</summary>
     public static BoundRange Make(

@@ -21,6 +21,9 @@ internal sealed class StatementParameters
     /// <summary>The parameters that took a narrow integer type from their place and not from a cast.</summary>
     private HashSet<int>? narrow;
 
+    /// <summary>The domains to which parameters without a type were cast, by index.</summary>
+    private Dictionary<int, SqlType>? domains;
+
     /// <summary>Looks the declared types up in the catalog; 42704 if one was dropped.</summary>
     public StatementParameters(IReadOnlyList<SqlType?>? declared, CatalogSnapshot catalog)
     {
@@ -79,6 +82,24 @@ internal sealed class StatementParameters
         return types[index] ??= wanted;
     }
 
+    /// <summary>Makes a domain the type with which a parameter is described, unless the parameter has a type already.</summary>
+    public void DescribeAs(ParameterExpr x, SqlType domain)
+    {
+        if (Bind(x) is var parameter && parameter.Type == SqlType.Unknown)
+        {
+            (domains ??= [])[parameter.Index] = domain;
+        }
+    }
+
+    /// <summary>Whether an argument is a parameter of type void. JDBC sends such a one for each output of a function.</summary>
+    public bool IsVoid(Expr argument) => argument switch
+    {
+        ParameterExpr x => types.ElementAtOrDefault(x.Number - 1) == SqlType.Void,
+        CastExpr { Operand: ParameterExpr x, Type.Name.Name: "void" } =>
+            Infer(Bind(x).Index, SqlType.Void, CastContext.Explicit) == SqlType.Void,
+        _ => false,
+    };
+
     /// <summary>Gives types to the parameters in the statement's OPTION clause.</summary>
     public void InferFromOptions(Statement statement) => StatementOptions.InferParameters(statement, types);
 
@@ -88,7 +109,7 @@ internal sealed class StatementParameters
         var result = new SqlType[types.Length];
         for (int i = 0; i < result.Length; i++)
         {
-            result[i] = types[i]
+            result[i] = domains?.GetValueOrDefault(i) ?? types[i]
                 ?? throw new DbException(SqlStates.IndeterminateDatatype, $"could not determine data type of parameter ${i + 1}");
         }
 

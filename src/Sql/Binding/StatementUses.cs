@@ -8,6 +8,9 @@ internal sealed class StatementUses
     /// <summary>The stored functions that are called. Inlined functions are left out.</summary>
     public List<StoredFunction> Called { get; } = [];
 
+    /// <summary>The users' operators and casts. Their functions are in <see cref="Called"/>.</summary>
+    public List<StoredNotation> Notations { get; } = [];
+
     /// <summary>The primary keys that a GROUP BY relies on, outside of views.</summary>
     public List<TableIndex> GroupingKeys { get; } = [];
 

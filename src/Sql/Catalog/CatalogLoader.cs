@@ -240,7 +240,7 @@ internal sealed class CatalogLoader
             Oid = CatalogOids.Index(space.Id, index.Id),
             Name = name,
             Storage = index,
-            Parts = [.. index.Parts.Select(part => new IndexPart(part.Field, part.Descending))],
+            Parts = [.. index.Parts.Select(part => new IndexPart(part.Field, part.Descending) { Locale = part.Locale })],
             IsUnique = index.IsUnique,
             IsPrimary = index.Id == 0,
             Options = extra.Indexes.GetValueOrDefault(index.Id, IndexOptions.None),

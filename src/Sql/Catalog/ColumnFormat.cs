@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// Columns as entries of <c>_space.format</c>. Besides <c>name</c>, <c>type</c> and <c>is_nullable</c> an entry of ours carries keys that
 /// stock Tarantool ignores: <c>pg_type</c> (<see cref="SqlType.StoredName"/>), <c>pg_typmod</c>, <c>pg_dims</c>, <c>hidden</c>,
-/// <c>default_expr</c> (SQL text), <c>identity</c> (<c>a</c> always, <c>d</c> by default), <c>generated_expr</c> (SQL text),
+/// <c>pg_collation</c>, <c>default_expr</c> (SQL text), <c>identity</c> (<c>a</c> always, <c>d</c> by default), <c>generated_expr</c> (SQL text),
 /// and the keys of a <see cref="MissingValue"/>.
 /// </summary>
 internal static class ColumnFormat
@@ -20,7 +20,7 @@ internal static class ColumnFormat
     {
         int keys = 3 + (column.IsForeign ? 0 : 1) + (column.TypeModifier >= 0 ? 1 : 0) + (column.IsHidden ? 1 : 0)
             + (column.DefaultText is null ? 0 : 1) + (column.GeneratedText is null ? 0 : 1) + (column.Identity == IdentityKind.None ? 0 : 1)
-            + (column.Missing is null ? 0 : 2) + (column.Dimensions > 1 ? 1 : 0);
+            + (column.Missing is null ? 0 : 2) + (column.Dimensions > 1 ? 1 : 0) + (column.Collation is null ? 0 : 1);
         row.WriteMapHead(keys);
         row.WriteString("name");
         row.WriteString(column.Name);
@@ -44,6 +44,12 @@ internal static class ColumnFormat
         {
             row.WriteString("pg_dims");
             row.WriteInt64(column.Dimensions);
+        }
+
+        if (column.Collation is { } collation)
+        {
+            row.WriteString("pg_collation");
+            row.WriteString(collation.Name);
         }
 
         if (column.IsHidden)
@@ -119,6 +125,9 @@ internal static class ColumnFormat
                     break;
                 case "pg_dims":
                     column = column with { Dimensions = (int)reader.ReadInt64() };
+                    break;
+                case "pg_collation":
+                    column = column with { Collation = Collation.Find(reader.ReadString()) };
                     break;
                 case "hidden":
                     column = column with { IsHidden = reader.ReadBoolean() };

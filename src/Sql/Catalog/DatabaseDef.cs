@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// A database, which is a set of schemas. Its row in <c>_schema</c>:
-/// <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, open, others, settings, replicaset}]</c>.
+/// <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, open, others, settings, replicaset, collation}]</c>.
 /// The one that a cluster begins with has a row when it was changed, or another one was ever made.
 /// </summary>
 /// <param name="Oid">pg_database.oid.</param>
@@ -35,11 +35,14 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
     /// <summary>Where the sharded tables of its schemas are placed. Null when their buckets are spread over their tiers.</summary>
     public string? Replicaset { get; init; }
 
+    /// <summary>The default for its texts. It never changes.</summary>
+    public Types.Collation Collation { get; init; } = Types.Collation.C;
+
     internal static string Key(uint oid) => CatalogKey.Database.With(oid);
 
     internal ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(Replicaset is null ? 8 : 9)
+        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(8 + (Replicaset is null ? 0 : 1) + (Collation.Locale is null ? 0 : 1))
             .Text("name").Text(Name).Text("owner").Number(Owner).Text("comment").TextOrNil(Comment)
             .Text("connections").Bool(AllowsConnections).Text("limit").Number(ConnectionLimit).Text("open").Bool(IsOpen).Text("others").Bool(HasOthers).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)
@@ -47,6 +50,7 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
             row.Text(name).Text(value);
         }
 
+        row = Collation.Locale is null ? row : row.Text("collation").Text(Collation.Name);
         return (Replicaset is null ? row : row.Text("replicaset").Text(Replicaset)).Row();
     }
 
@@ -80,6 +84,9 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
                     break;
                 case "replicaset":
                     database = database with { Replicaset = row.ReadString() };
+                    break;
+                case "collation":
+                    database = database with { Collation = Types.Collation.Find(row.ReadString())! };
                     break;
                 case "settings":
                     for (int settings = row.ReadMapHead(); settings > 0; settings--)

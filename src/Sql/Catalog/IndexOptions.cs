@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment,
-/// comment], then the definition or nil, the two marks, and whether it is invalid.
+/// comment], then the definition or nil, the two marks, whether it is invalid, and its parameters.
 /// </summary>
 /// <param name="Include">Ordinals of INCLUDE. They belong to the definition only: an index leads to whole rows.</param>
 /// <param name="Deferral">Unless None, the storage's index is not unique, and <see cref="PendingChecks"/> keeps the constraint.</param>
@@ -25,10 +25,13 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
     /// <summary>CREATE INDEX CONCURRENTLY has not filled its key fields in all rows. Writes maintain it, but no query uses it.</summary>
     public bool IsInvalid { get; init; }
 
+    /// <summary>Its storage parameters as <c>name=value</c>. They are shown and dumped, and have no effect.</summary>
+    public IReadOnlyList<string> Parameters { get; init; } = [];
+
     internal void Write(MsgPackWriter row)
     {
-        bool isMarked = IsClustered || IsReplicaIdentity || IsInvalid;
-        row.WriteArrayHead(IsInvalid ? 8 : isMarked ? 7 : Definition is null ? 4 : 5);
+        bool isMarked = IsClustered || IsReplicaIdentity || IsInvalid || Parameters.Count > 0;
+        row.WriteArrayHead(Parameters.Count > 0 ? 9 : IsInvalid ? 8 : isMarked ? 7 : Definition is null ? 4 : 5);
         TableExtras.WriteOrdinals(row, Include);
         row.WriteInt64((int)Deferral);
         TableExtras.WriteNullable(row, Comment);
@@ -45,9 +48,14 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
             row.WriteBoolean(IsReplicaIdentity);
         }
 
-        if (IsInvalid)
+        if (IsInvalid || Parameters.Count > 0)
         {
-            row.WriteBoolean(true);
+            row.WriteBoolean(IsInvalid);
+        }
+
+        if (Parameters.Count > 0)
+        {
+            row.WriteString(string.Join('\0', Parameters));
         }
     }
 
@@ -60,6 +68,7 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
             IsClustered = count > 5 && row.ReadBoolean(),
             IsReplicaIdentity = count > 6 && row.ReadBoolean(),
             IsInvalid = count > 7 && row.ReadBoolean(),
+            Parameters = count > 8 ? row.ReadString().Split('\0') : [],
         };
     }
 }

@@ -18,7 +18,15 @@ internal class IndexText(TableDef table, TableIndex index)
         : $" INCLUDE ({string.Join(", ", index.Options.Include.Select(ordinal => Quote(table.Columns[ordinal].Name)))})";
 
     /// <summary>CREATE INDEX from USING on.</summary>
-    public string Tail => $"USING {index.Definition.Method} ({Keys}){Include}{Nulls}{Where}";
+    public string Tail => $"USING {index.Definition.Method} ({Keys}){Include}{Nulls}{With}{Where}";
+
+    /// <summary>As <see cref="Tail"/>, without the parameters, which do not tell two indexes apart.</summary>
+    public string Shape => $"USING {index.Definition.Method} ({Keys}){Include}{Nulls}{Where}";
+
+    private string With => index.Options.Parameters.Count == 0 ? "" : " WITH (" + string.Join(", ",
+        from parameter in index.Options.Parameters
+        let pair = parameter.Split('=', 2)
+        select $"{pair[0]}={(Quote(pair[1]) == pair[1] ? pair[1] : $"'{pair[1].Replace("'", "''", StringComparison.Ordinal)}'")}") + ")";
 
     /// <summary>An exclusion constraint, without its name and deferral.</summary>
     public string Exclusion =>

@@ -29,6 +29,9 @@ public sealed record ColumnDef(string Name, SqlType Type)
 
     public bool IsNullable { get; init; } = true;
 
+    /// <summary>From its COLLATE clause or its domain; null for the database's default.</summary>
+    public Types.Collation? Collation { get; init; }
+
     /// <summary>The domain, or array of one, that it was declared with; <see cref="Type"/> is then the type under that. Null for other columns.</summary>
     public SqlType? Domain { get; init; }
 
@@ -153,7 +156,11 @@ public abstract class Relation
 /// <summary>A part of an index.</summary>
 /// <param name="Ordinal">Column of the table, from 0.</param>
 /// <param name="Descending">Order; NULL sorts lowest in both.</param>
-public readonly record struct IndexPart(int Ordinal, bool Descending);
+public readonly record struct IndexPart(int Ordinal, bool Descending)
+{
+    /// <inheritdoc cref="KeyPart.Locale"/>
+    public string? Locale { get; init; }
+}
 
 /// <summary>An index of a table.</summary>
 public sealed class TableIndex

@@ -46,7 +46,9 @@ internal static class SpaceRows
         }
 
         // Tarantool reads all parts in the form of the first one
-        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullableInFiles || IgnoresCase(columns[part.Ordinal]));
+        parts = [.. parts.Select(part => id != 0 && columns[part.Ordinal].Type.IsString ? part : part with { Locale = null })];
+        bool asMaps = parts.Any(part =>
+            part.Descending || part.Locale is not null || columns[part.Ordinal].IsNullableInFiles || IgnoresCase(columns[part.Ordinal]));
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
@@ -78,11 +80,15 @@ internal static class SpaceRows
             return;
         }
 
-        row.Map(2 + (column.IsNullableInFiles ? 1 : 0) + (part.Descending ? 1 : 0) + (IgnoresCase(column) ? 1 : 0));
+        row.Map(2 + (column.IsNullableInFiles ? 1 : 0) + (part.Descending ? 1 : 0) + (IgnoresCase(column) || part.Locale is not null ? 1 : 0));
         row.Text("field").Number(part.Ordinal).Text("type").Text(type);
         if (IgnoresCase(column))
         {
             row.Text("collation").Number(CitextColumn.Collation);
+        }
+        else if (part.Locale is not null)
+        {
+            row.Text("icu_locale").Text(part.Locale);
         }
 
         if (column.IsNullableInFiles)

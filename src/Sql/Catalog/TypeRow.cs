@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>The letters are those of pg_type.typtype.</summary>
-internal enum TypeKind { Enum = 'e', Domain = 'd', Composite = 'c' }
+internal enum TypeKind { Enum = 'e', Domain = 'd', Composite = 'c', Range = 'r', Multirange = 'm' }
 
 /// <summary>A value of an enum.</summary>
 /// <param name="Id">Gives its oid.</param>
@@ -25,6 +25,8 @@ internal sealed record TypeAttribute(string? Name, string Type, int Modifier, st
 ///
 /// - An enum has <c>labels</c> [[id, text, key, sort order]], in their order.
 /// - A domain has <c>base</c> [type, modifier, not null, default] and <c>checks</c> [[id, name, text, not valid, comment]].
+///   It may have <c>collation</c>.
+/// - A range has <c>base</c> [subtype, -1, false, nil] and the name of its <c>multirange</c>.
 /// - A composite type has <c>attributes</c> [[name, type, modifier, comment]].
 ///
 /// Types, labels and checks draw their ids from <c>["sql:type-id", last]</c>, so that no oid ever means two things.
@@ -38,14 +40,20 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
 
     public IReadOnlyList<EnumLabel> Labels { get; init; } = [];
 
-    /// <summary>What a domain is over, as <see cref="Core.SqlType.StoredName"/>.</summary>
+    /// <summary>What a domain or a range is over, as <see cref="Core.SqlType.StoredName"/>.</summary>
     public string Base { get; init; } = "";
+
+    /// <summary>The name of a range's multirange, which is in the same schema.</summary>
+    public string Multirange { get; init; } = "";
 
     public int Modifier { get; init; } = -1;
 
     public bool IsNotNull { get; init; }
 
     public string? DefaultText { get; init; }
+
+    /// <summary>What the columns of a domain get unless they have their own.</summary>
+    public Types.Collation? Collation { get; init; }
 
     public IReadOnlyList<DomainCheck> Checks { get; init; } = [];
 
@@ -55,6 +63,7 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
     {
         TypeKind.Enum => CatalogKind.Enum,
         TypeKind.Domain => CatalogKind.Domain,
+        TypeKind.Range or TypeKind.Multirange => CatalogKind.Range,
         _ => CatalogKind.CompositeType,
     };
 
@@ -63,9 +72,15 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
     /// <summary>The oid of a type, a label or a check. That of a type is followed by its array's, then by its row's in pg_class.</summary>
     public static uint OidOf(uint id) => CatalogOids.FirstUser + (1u << 30) + (1u << 28) + (id * 4);
 
+    /// <summary>The name that the multirange gets when this range is created, or restored, under a name.</summary>
+    public string MultirangeFor(string name) => Kind != TypeKind.Range || (name == Name && Multirange.Length > 0) ? Multirange
+        : name.IndexOf("range", StringComparison.Ordinal) is >= 0 and var at ? name.Insert(at, "multi")
+        : name + "_multirange";
+
     public ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text(Key).Map(Kind == TypeKind.Domain ? 7 : 6)
+        RowBuilder row = new RowBuilder(2).Text(Key)
+            .Map((Kind is TypeKind.Domain or TypeKind.Range ? 7 : 6) + (Collation is null ? 0 : 1))
             .Text("kind").Text(((char)Kind).ToString()).Text("schema").Number(SchemaOid).Text("name").Text(Name)
             .Text("owner").Number(Owner).Text("comment").TextOrNil(Comment);
         if (Kind == TypeKind.Enum)
@@ -76,6 +91,10 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
                 row.Array(4).Number(label.Id).Text(label.Text).Output.WriteBinary(label.Key);
                 row.Real(label.SortOrder);
             }
+        }
+        else if (Kind == TypeKind.Range)
+        {
+            row.Text("base").Array(4).Text(Base).Number(Modifier).Bool(false).TextOrNil(null).Text("multirange").Text(Multirange);
         }
         else if (Kind == TypeKind.Domain)
         {
@@ -94,7 +113,7 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
             }
         }
 
-        return row.Row();
+        return (Collation is null ? row : row.Text("collation").Text(Collation.Name)).Row();
     }
 
     /// <summary>Reads a whole tuple; keys that it does not know are skipped.</summary>
@@ -114,6 +133,8 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
                 "comment" => type with { Comment = TableExtras.ReadNullable(ref reader) },
                 "labels" => type with { Labels = ReadList(ref reader, ReadLabel) },
                 "base" => ReadBase(type, ref reader),
+                "multirange" => type with { Multirange = reader.ReadString() },
+                "collation" => type with { Collation = Types.Collation.Find(reader.ReadString()) },
                 "checks" => type with { Checks = ReadList(ref reader, ReadCheck) },
                 "attributes" => type with { Attributes = ReadList(ref reader, ReadAttribute) },
                 _ => Skip(type, ref reader),

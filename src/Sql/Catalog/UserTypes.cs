@@ -3,7 +3,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql;
 
-/// <summary>The enums, domains and composite types of one catalog. Immutable. When one of them changes, all are made anew: they refer to each other.</summary>
+/// <summary>The users' types of one catalog. Immutable. When one of them changes, all are made anew: they refer to each other.</summary>
 internal sealed class UserTypes
 {
     public static readonly UserTypes None = new([], new Namespaces());
@@ -47,22 +47,28 @@ internal sealed class UserTypes
 
     private UserType Make(TypeRow row)
     {
-        if (byName.TryGetValue((row.SchemaOid, row.Name), out UserType? made))
+        if (byOid.TryGetValue(TypeRow.OidOf(row.Id), out SqlType? known))
         {
-            return made;
+            return (UserType)known.Definition!;
         }
 
         string schema = SchemaOf(row, namespaces);
-        made = row.Kind switch
+        UserType made = row.Kind switch
         {
             TypeKind.Enum => new EnumType(row, schema),
             TypeKind.Domain => new DomainType(row, schema, Stored(row.Base)),
+            TypeKind.Range => new RangeType(row, schema, Stored(row.Base)),
             _ => new CompositeType(row, schema, Stored),
         };
         byName[(row.SchemaOid, row.Name)] = made;
-        foreach (SqlType type in (SqlType[])[made.Type, SqlType.ArrayOf(made.Type)])
+        foreach (UserType one in made.WithCompanions)
         {
-            byOid[type.Oid] = byStoredName[type.StoredName] = type;
+            // a restore may bring a multirange whose name another type has by now, and that type keeps the name
+            byName.TryAdd((row.SchemaOid, one.Name), one);
+            foreach (SqlType type in (SqlType[])[one.Type, SqlType.ArrayOf(one.Type)])
+            {
+                byOid[type.Oid] = byStoredName[type.StoredName] = type;
+            }
         }
 
         return made;

@@ -34,6 +34,13 @@ internal sealed partial class ExpressionText
             return form;
         }
 
+        if (!FunctionTable.BuiltIn.Exists(x.Name.Name)
+            && RangeConstructors.Find(x.Name, [.. x.Arguments.Select(TypeOf)], catalog) is var (range, made))
+        {
+            string bounds = Joined(x.Arguments.Zip(made.ArgumentTypes, (argument, type) => As(argument, type)));
+            return new Part($"{FunctionName(range.Name, range.Row.SchemaOid)}({bounds})") { IsCall = true };
+        }
+
         if (x.Arguments is [var only] && !FunctionTable.BuiltIn.Exists(x.Name.Name) && !x.Name.Name.StartsWith("json", StringComparison.Ordinal))
         {
             // the name of a type, which PostgreSQL has as a function where the cast is one

@@ -72,6 +72,18 @@ internal sealed partial class ExpressionText
         return new Part($"(ROW({Joined(fields.Select(pair => pair.Left))}) {name} ROW({Joined(fields.Select(pair => pair.Right))}))", layout.IsPretty ? Precedence.Loose : Precedence.Atom);
     }
 
+    private Part UsersOperator(OperatorExpr x)
+    {
+        IReadOnlyList<SqlType> types = notes.Operators[x].Operands;
+        return x is BinaryExpr binary
+            ? Infix(As(binary.Left, types[0]), SymbolOf(x), As(binary.Right, types[1]))
+            : Group($"{SymbolOf(x)} {Operand(As(((UnaryExpr)x).Operand, types[0]))}", Precedence.Operator);
+    }
+
+    private string SymbolOf(OperatorExpr x) => notes.Operators.GetValueOrDefault(x).Operator is { } own && !catalog.IsVisible(own)
+        ? $"OPERATOR({Identifiers.Quote(catalog.SchemaName(own.SchemaOid))}.{x.Operator})"
+        : x.Operator;
+
     private Part Infix(Part left, string name, Part right)
     {
         (Precedence own, Precedence leftLeast, Precedence rightLeast) = name switch
@@ -167,12 +179,14 @@ internal sealed partial class ExpressionText
 
     private Part Quantified(QuantifiedExpr x, Expr array)
     {
-        (SqlType left, SqlType right) = OperandTypes(x.Operator, TypeOf(x.Left), TypeOf(array).Element ?? SqlType.Unknown);
+        (SqlType left, SqlType right) = notes.Operators.GetValueOrDefault(x).Operands is [var first, var second]
+            ? (first, second)
+            : OperandTypes(x.Operator, TypeOf(x.Left), TypeOf(array).Element ?? SqlType.Unknown);
         Part items = right.Category == 'P' ? Print(array) : As(array, SqlType.ArrayOf(right));
 
         // without a cast a subquery would be read as the rows to compare with
         bool isQuery = IsSubquery(array) && items.Text.EndsWith(')');
-        return Quantified(As(x.Left, left), x.Operator, x.IsAll, isQuery ? new Part($"{(array is CastExpr ? Operand(items) : items.Text)}::{NameOf(TypeOf(array))}") : items);
+        return Quantified(As(x.Left, left), SymbolOf(x), x.IsAll, isQuery ? new Part($"{(array is CastExpr ? Operand(items) : items.Text)}::{NameOf(TypeOf(array))}") : items);
 
         static bool IsSubquery(Expr e)
         {

@@ -14,7 +14,7 @@ namespace Picodata.Sql.Deparsing;
 internal readonly record struct TextName(NameKind Kind, string? Schema, string Name);
 
 /// <summary>
-/// The names of relations, functions and types in the text of expressions or of a query, also those in <c>nextval('s')</c> and <c>'t'::regclass</c>.
+/// The names of relations, functions, operators and types in the text of expressions or of a query, also those in <c>nextval('s')</c> and <c>'t'::regclass</c>.
 /// They are found in the syntax tree, whose nodes are asked for their members: a new kind of node needs nothing here.
 /// </summary>
 internal sealed class TextNames
@@ -33,7 +33,8 @@ internal sealed class TextNames
 
     /// <summary>A text with the meaning that it has in one catalog, as it must be written in another view of that catalog.</summary>
     public static string Translate(string text, CatalogSnapshot from, CatalogSnapshot to) =>
-        from.Path.Searched.SequenceEqual(to.Path.Searched) && !text.Contains('.', StringComparison.Ordinal) ? text : Exchange(text, name => Resolve(from, name) switch
+        from.Path.Searched.SequenceEqual(to.Path.Searched) && !text.Contains('.', StringComparison.Ordinal)
+            && from.StoredRoutines.Operators.Count == 0 ? text : Exchange(text, name => Resolve(from, name) switch
         {
             null => name,
             { } schema when Resolve(to, name with { Schema = null })?.Oid != schema.Oid => name with { Schema = schema.Name },
@@ -41,9 +42,14 @@ internal sealed class TextNames
             _ => name with { Schema = null },
         });
 
-    /// <summary>The schema of what a name stands for; null when there is no such thing.</summary>
-    public static SchemaDef? Resolve(CatalogSnapshot catalog, TextName name) =>
-        (name.Kind == NameKind.Function ? catalog.SchemasOfFunctions(name.Schema) : catalog.SchemasFor(name.Schema)).FirstOrDefault(schema => Has(catalog, name, schema.Oid));
+    /// <summary>The schema of what a name stands for; null when there is no such thing, and for a built-in operator.</summary>
+    public static SchemaDef? Resolve(CatalogSnapshot catalog, TextName name) => (name.Kind switch
+    {
+        // A stored text qualifies every operator of a user, so that a later one cannot change its meaning.
+        NameKind.Operator when !catalog.StoredRoutines.Operators.Contains(name.Name) || (name.Schema is null && catalog.Path.IsOfTexts) => [],
+        NameKind.Function or NameKind.Operator => catalog.SchemasOfFunctions(name.Schema),
+        _ => catalog.SchemasFor(name.Schema),
+    }).FirstOrDefault(schema => Has(catalog, name, schema.Oid));
 
     /// <summary>All names, but those of common tables.</summary>
     public static IEnumerable<TextName> In(string text) => Find(text).places.Select(place => place.Name);
@@ -58,6 +64,12 @@ internal sealed class TextNames
             bool needsSchema = place.IsQualifier || (name.Kind == NameKind.Relation && found.commonTableNames.Contains(name.Name));
             if (name == place.Name || (name.Schema is null && needsSchema))
             {
+                continue;
+            }
+
+            if (name.Kind == NameKind.Operator)
+            {
+                text = OperatorNames.Qualify(text, place.Position - ListHead.Length, name.Schema, name.Name);
                 continue;
             }
 
@@ -162,6 +174,10 @@ internal sealed class TextNames
                 break;
             case CastExpr { Operand: LiteralExpr literal, Type: { ArrayDimensions: 0, Name.Name: "regclass" or "regtype" } type }:
                 Add(type.Name.Name == "regclass" ? NameKind.Relation : NameKind.Type, literal);
+                break;
+            case OperatorExpr { Operator: not ("~~" or "!~~" or "~~*" or "!~~*") } or OperatorExpr { Schema: not null }:
+                var written = (OperatorExpr)node;
+                places.Add(new Place(new TextName(NameKind.Operator, written.Schema, written.Operator), written.Position, 1));
                 break;
             case TypeName type:
                 Add(NameKind.Type, type.Name);

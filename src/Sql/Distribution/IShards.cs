@@ -102,6 +102,13 @@ public interface IShardedTransaction : IDisposable
     /// <param name="cancel">Ends every call that waits for an owner, up to the end of the statement, by <see cref="OperationCanceledException"/>.</param>
     ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel);
 
+    /// <summary>Offers the views of a transaction that keeps them to other transactions, until it ends. Never waits.</summary>
+    /// <param name="number">Positive, and used by no other export.</param>
+    ExportedViews ExportViews(long number);
+
+    /// <summary>Adopts exported views for the transaction's life, before its first statement. The local part must have its view.</summary>
+    ValueTask ImportViewsAsync(ExportedViews views, CancellationToken cancel);
+
     /// <summary>Ends the running statement everywhere but at home; nothing when none runs.</summary>
     void EndStatement();
 
@@ -209,7 +216,7 @@ public interface IShardedTransaction : IDisposable
 
     /// <summary>
     /// Moves all rows of the table to the home within this transaction, and deletes its map. The caller holds the table's Exclusive
-    /// lock and has begun a statement.
+    /// lock and has begun a statement. 40001 when the transaction has a snapshot, and that lacks a change of these rows or of the map.
     /// </summary>
     void BringHome(SpreadTable table);
 

@@ -40,7 +40,9 @@ internal static class BuiltInFunctions
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
         builder.AddAll(
-            FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add, XmlFunctions.Add);
+            FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add,
+            ShapeFunctions.Add, XmlFunctions.Add,
+            CollationFunctions.Add, SnapshotFunctions.Add, LargeObjectFunctions.Add);
         ExtensionFunctions.Add(builder);
         return builder;
     }

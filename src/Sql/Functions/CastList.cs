@@ -19,6 +19,7 @@ internal static class CastList
         AddOthers(casts);
         foreach (Cast cast in TimeTzFunctions.Casts().Concat(BitFunctions.Casts()).Concat(InetFunctions.Casts())
             .Concat(MacAddressFunctions.Casts()).Concat(MoneyFunctions.Casts()).Concat(XmlFunctions.Casts())
+            .Concat(SnapshotFunctions.Casts())
             .Concat(ExtensionFunctions.Casts()))
         {
             casts.Add((cast.Source.Oid, cast.Target.Oid), cast);
@@ -213,7 +214,7 @@ internal static class CastList
 
         foreach (RangeFamily family in RangeFamily.All)
         {
-            Add(casts, family.Range, family.Multirange, CastContext.Explicit, value => RangeValue.Of(family.Multirange, value.As<RangeValue>().Parts));
+            casts[(family.Range.Oid, family.Multirange.Oid)] = RangeFunctions.ToMultirange(family);
         }
 
         Add(casts, SqlType.Jsonb, SqlType.Bool, CastContext.Explicit, value => FromJson(value, JsonKind.Bool, "boolean", node => Datum.Bool(node.Bool)));

@@ -98,6 +98,11 @@ public static class CastTable
             return Printing(source, target);
         }
 
+        if (RangeFamily.Of(source) is { } family && family.Range == source && family.Multirange == target)
+        {
+            return RangeFunctions.ToMultirange(family);
+        }
+
         return source.IsArray && target.IsArray && target != SqlType.Int2Vector && target != SqlType.OidVector ? DeriveArray(source, target) : null;
     }
 

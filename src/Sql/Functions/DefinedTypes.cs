@@ -14,6 +14,27 @@ internal interface IDefinedCasts
     static IDefinedCasts? Of(SqlType type) => (IDefinedCasts?)(type.Element ?? type).Definition;
 }
 
+/// <summary>A type of the catalog that brings functions and operators for itself.</summary>
+internal interface IDefinedFunctions
+{
+    /// <summary>By their names and signs.</summary>
+    ILookup<string, FunctionDef> Functions { get; }
+
+    /// <summary>The functions of a name that the type of an argument brings. Null when there are none.</summary>
+    static FunctionDef[]? Find(string name, IReadOnlyList<SqlType> arguments)
+    {
+        for (int i = 0; i < arguments.Count; i++)
+        {
+            if (arguments[i].Definition is IDefinedFunctions defined && defined.Functions.Contains(name))
+            {
+                return [.. defined.Functions[name]];
+            }
+        }
+
+        return null;
+    }
+}
+
 /// <summary>What functions and operators need of an enum.</summary>
 internal interface IEnumType
 {
@@ -23,9 +44,6 @@ internal interface IEnumType
 
     /// <summary>In their order.</summary>
     IReadOnlyList<CustomValue> Values { get; }
-
-    /// <summary>The six comparison operators, by their signs.</summary>
-    IReadOnlyDictionary<string, FunctionDef> Comparisons { get; }
 }
 
 /// <summary>What functions and casts need of a composite type.</summary>

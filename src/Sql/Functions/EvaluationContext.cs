@@ -38,6 +38,9 @@ public interface ISessionFacts
     /// <summary>Id of the running transaction (txid_current).</summary>
     long TransactionId { get; }
 
+    /// <summary>The transaction has written, or has been asked for its id. In PostgreSQL it then has one.</summary>
+    bool NeedsTransactionId { get; }
+
     /// <summary>Address and port of client and server, null on local sockets.</summary>
     string? RemoteAddress { get; }
 }

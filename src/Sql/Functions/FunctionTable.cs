@@ -100,7 +100,8 @@ public sealed class FunctionTable
 
     private Overloads.Verdict Choose(string name, IReadOnlyList<SqlType> argumentTypes, out ResolvedFunction? chosen)
     {
-        Overloads.Verdict verdict = Overloads.Choose(byName.GetValueOrDefault(name, []), argumentTypes, out chosen);
+        FunctionDef[] candidates = IDefinedFunctions.Find(name, argumentTypes) ?? byName.GetValueOrDefault(name, []);
+        Overloads.Verdict verdict = Overloads.Choose(candidates, argumentTypes, out chosen);
         if (verdict == Overloads.Verdict.None && argumentTypes.Count == 1 && AsCast(name, argumentTypes[0]) is { } cast)
         {
             chosen = cast;

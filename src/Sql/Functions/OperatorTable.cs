@@ -43,25 +43,34 @@ public static class OperatorTable
         };
     }
 
-    private static Overloads.Verdict Choose(string name, SqlType left, SqlType right, out ResolvedFunction? chosen)
+    /// <summary>The built-in operators of a symbol for as many operands as there are types.</summary>
+    internal static FunctionDef[] Candidates(string name, SqlType[] operands)
     {
-        FunctionDef[] candidates = BinaryOperators.GetValueOrDefault(name == "!=" ? "<>" : name, []);
-        if ((left.Definition ?? right.Definition) is IEnumType labels && labels.Comparisons.TryGetValue(name == "!=" ? "<>" : name, out FunctionDef? comparison))
-        {
-            candidates = [comparison];
-        }
+        name = name == "!=" ? "<>" : name;
+        return operands.Length != 2
+            ? PrefixOperators.GetValueOrDefault(name, [])
+            : IDefinedFunctions.Find(name, operands) ?? BinaryOperators.GetValueOrDefault(name, []);
+    }
 
+    internal static Overloads.Verdict Choose(FunctionDef[] candidates, SqlType[] operands, out ResolvedFunction? chosen)
+    {
         // an unknown literal beside a known type is first taken to be of that type
-        if ((left == SqlType.Unknown) != (right == SqlType.Unknown))
+        if (operands is [var left, var right] && (left == SqlType.Unknown) != (right == SqlType.Unknown))
         {
             SqlType known = left == SqlType.Unknown ? right : left;
             if (Array.Find(candidates, function => function.Parameters[0] == known && function.Parameters[1] == known) is { } same)
             {
-                return Overloads.Choose([same], [left, right], out chosen);
+                candidates = [same];
             }
         }
 
-        return Overloads.Choose(candidates, [left, right], out chosen);
+        return Overloads.Choose(candidates, operands, out chosen);
+    }
+
+    private static Overloads.Verdict Choose(string name, SqlType left, SqlType right, out ResolvedFunction? chosen)
+    {
+        SqlType[] operands = [left, right];
+        return Choose(Candidates(name, operands), operands, out chosen);
     }
 
     private static DbException Missing(string what) => new(
@@ -69,7 +78,7 @@ public static class OperatorTable
         $"operator does not exist: {what}",
         hint: "No operator matches the given name and argument types. You might need to add explicit type casts.");
 
-    private static DbException Ambiguous(string what) => new(
+    internal static DbException Ambiguous(string what) => new(
         SqlStates.AmbiguousFunction,
         $"operator is not unique: {what}",
         hint: "Could not choose a best candidate operator. You might need to add explicit type casts.");

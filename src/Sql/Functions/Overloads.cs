@@ -181,7 +181,7 @@ internal static class Overloads
                 }
             }
 
-            return Polymorphism.TryBind(types, arguments, out _, out _) ? new Candidate(function, types) : null;
+            return PolymorphicTypes.Bind(types, arguments) is not null ? new Candidate(function, types) : null;
         }
 
         private static bool Accepts(SqlType declared, SqlType given)
@@ -192,8 +192,7 @@ internal static class Overloads
             }
 
             return declared.Category == 'P' && declared != SqlType.Record && declared != SqlType.Void
-                ? declared == SqlType.AnyArray || declared == SqlType.AnyCompatibleArray ? given.IsArray
-                    : declared != SqlType.AnyNonArray || !given.IsArray
+                ? PolymorphicTypes.Accepts(declared, given)
                 : CastTable.Find(given, declared, CastContext.Implicit) is not null;
         }
 
@@ -239,14 +238,14 @@ internal static class Overloads
 
         internal ResolvedFunction Resolve(IReadOnlyList<SqlType> arguments)
         {
-            Polymorphism.TryBind(types, arguments, out SqlType? element, out SqlType? compatible);
+            PolymorphicTypes bound = PolymorphicTypes.Bind(types, arguments).GetValueOrDefault();
             SqlType[] actual = new SqlType[types.Length];
             for (int i = 0; i < types.Length; i++)
             {
-                actual[i] = Polymorphism.Replace(types[i], arguments[i], element, compatible);
+                actual[i] = bound.Replace(types[i], arguments[i]);
             }
 
-            SqlType result = Polymorphism.Replace(function.Result, function.Result, element, compatible);
+            SqlType result = bound.Replace(function.Result, function.Result);
             return new ResolvedFunction
             {
                 Definition = function,
@@ -275,94 +274,5 @@ internal static class Overloads
 
             return function.Unary is { } unary ? (arguments, _) => unary(arguments[0]) : null;
         }
-    }
-}
-
-/// <summary>Binds anyelement, anyarray and the anycompatible family to the types of a call.</summary>
-internal static class Polymorphism
-{
-    /// <summary>False when the arguments contradict each other.</summary>
-    internal static bool TryBind(SqlType[] declared, IReadOnlyList<SqlType> arguments, out SqlType? element, out SqlType? compatible)
-    {
-        element = null;
-        compatible = null;
-        List<SqlType>? family = null;
-        for (int i = 0; i < declared.Length; i++)
-        {
-            SqlType given = arguments[i];
-            bool isArray = declared[i] == SqlType.AnyArray || declared[i] == SqlType.AnyCompatibleArray;
-            if (given == SqlType.Unknown || (isArray && !given.IsArray))
-            {
-                continue;
-            }
-
-            SqlType part = isArray ? given.Element! : given;
-            if (declared[i] == SqlType.AnyElement || declared[i] == SqlType.AnyArray || declared[i] == SqlType.AnyNonArray)
-            {
-                if (element is not null && element != part && !(element.IsInteger && part.IsInteger))
-                {
-                    return false;
-                }
-
-                // integers of several widths meet in the widest
-                element = element?.Length > part.Length ? element : part;
-            }
-            else if (declared[i] == SqlType.AnyCompatible || declared[i] == SqlType.AnyCompatibleArray)
-            {
-                (family ??= []).Add(part);
-            }
-        }
-
-        return family is null || TryCommon(family, out compatible);
-    }
-
-    private static bool TryCommon(List<SqlType> family, out SqlType? common)
-    {
-        common = family[0];
-        foreach (SqlType type in family)
-        {
-            if (type.Category != common.Category)
-            {
-                return false;
-            }
-
-            if (type != common && !common.IsPreferred && CastTable.Find(common, type, CastContext.Implicit) is not null)
-            {
-                common = type;
-            }
-        }
-
-        foreach (SqlType type in family)
-        {
-            if (CastTable.Find(type, common, CastContext.Implicit) is null)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    /// <summary>The type that stands for a declared one; undetermined elements are text.</summary>
-    internal static SqlType Replace(SqlType declared, SqlType given, SqlType? element, SqlType? compatible)
-    {
-        if (declared == SqlType.Any)
-        {
-            return given == SqlType.Unknown ? SqlType.Text : given;
-        }
-
-        if (declared == SqlType.AnyElement || declared == SqlType.AnyNonArray)
-        {
-            return element ?? SqlType.Text;
-        }
-
-        if (declared == SqlType.AnyArray)
-        {
-            return given.IsArray && (element is null || given.Element == element) ? given : SqlType.ArrayOf(element ?? SqlType.Text);
-        }
-
-        return declared == SqlType.AnyCompatible ? compatible ?? SqlType.Text
-            : declared == SqlType.AnyCompatibleArray ? SqlType.ArrayOf(compatible ?? SqlType.Text)
-            : declared;
     }
 }

@@ -7,7 +7,7 @@ namespace Picodata.Sql.Functions;
 internal static class PointFunctions
 {
     /// <summary>Coordinates that differ by at most this compare as equal, as in PostgreSQL.</summary>
-    private const double Tolerance = 1e-6;
+    public const double Tolerance = 1e-6;
 
     private static readonly SqlType Point = SqlType.Point;
 

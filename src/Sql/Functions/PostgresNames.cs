@@ -7,9 +7,8 @@ namespace Picodata.Sql.Functions;
 internal static class PostgresNames
 {
     private const string Types = """
-        bit box cid cidr circle inet line lseg
-        path pg_lsn pg_snapshot polygon regcollation regconfig regdictionary regoper regoperator
-        regprocedure regrole tid timetz tsquery tsvector txid_snapshot varbit xid8
+        bit cidr inet pg_lsn regcollation regconfig regdictionary regoper regoperator
+        regprocedure regrole tid timetz tsquery tsvector varbit
         """;
 
     private const string Functions = """

@@ -22,38 +22,55 @@ internal static class RangeFunctions
 
     internal static void Add(FunctionBuilder builder)
     {
-        AddOperators(builder, byName: true);
-        foreach (RangeFamily family in RangeFamily.All)
-        {
-            AddConstructors(builder, family);
-            AddProperties(builder, family, family.Range);
-            AddProperties(builder, family, family.Multirange);
-        }
+        Array.ForEach(RangeFamily.All, family => AddOperators(builder, family, byName: true));
+        Array.ForEach(RangeFamily.All, family => AddFunctions(builder, family));
+    }
+
+    internal static void AddOperators(FunctionBuilder builder) =>
+        Array.ForEach(RangeFamily.All, family => AddOperators(builder, family, byName: false));
+
+    /// <summary>All functions and operators of a user's range and its multirange, by their names and signs.</summary>
+    internal static ILookup<string, FunctionDef> Of(RangeFamily family)
+    {
+        var builder = new FunctionBuilder();
+        AddFunctions(builder, family);
+        AddOperators(builder, family, byName: true);
+        AddOperators(builder, family, byName: false);
+        ComparisonOperators.AddAll(builder, family.Range, family.Range);
+        ComparisonOperators.AddAll(builder, family.Multirange, family.Multirange);
+        return builder.Functions.ToLookup(function => function.Name, StringComparer.Ordinal);
+    }
+
+    internal static Cast ToMultirange(RangeFamily family) =>
+        new(family.Range, family.Multirange, CastContext.Explicit, (value, _) => RangeValue.Of(family.Multirange, Parts(value)));
+
+    private static void AddFunctions(FunctionBuilder builder, RangeFamily family)
+    {
+        AddConstructors(builder, family);
+        AddProperties(builder, family, family.Range);
+        AddProperties(builder, family, family.Multirange);
     }
 
     /// <param name="byName">As the functions that stand behind them in PostgreSQL, such as <c>range_overlaps</c>.</param>
-    internal static void AddOperators(FunctionBuilder builder, bool byName)
+    private static void AddOperators(FunctionBuilder builder, RangeFamily family, bool byName)
     {
-        foreach (RangeFamily family in RangeFamily.All)
+        (SqlType Type, string Kind)[] both = [(family.Range, "range"), (family.Multirange, "multirange")];
+        foreach ((SqlType type, string kind) in both)
         {
-            (SqlType Type, string Kind)[] both = [(family.Range, "range"), (family.Multirange, "multirange")];
-            foreach ((SqlType type, string kind) in both)
+            foreach ((SqlType other, string otherKind) in both)
             {
-                foreach ((SqlType other, string otherKind) in both)
+                string suffix = type == family.Range && other == type ? "" : "_" + otherKind;
+                foreach ((string sign, string name, Relation holds) in Relations)
                 {
-                    string suffix = type == family.Range && other == type ? "" : "_" + otherKind;
-                    foreach ((string sign, string name, Relation holds) in Relations)
-                    {
-                        Define(sign, $"{kind}_{name}{suffix}", type, other, SqlType.Bool, (a, b) => Datum.Bool(holds(Parts(a), Parts(b))));
-                    }
+                    Define(sign, $"{kind}_{name}{suffix}", type, other, SqlType.Bool, (a, b) => Datum.Bool(holds(Parts(a), Parts(b))));
                 }
-
-                Define("@>", $"{kind}_contains_elem", type, Element(family), SqlType.Bool, (a, b) => Contains(a, b));
-                Define("<@", $"elem_contained_by_{kind}", Element(family), type, SqlType.Bool, (a, b) => Contains(b, a));
-                Define("+", $"{kind}_union", type, type, type, (a, b) => Fit(type, RangeValue.Union([.. Parts(a), .. Parts(b)]), "union"));
-                Define("-", $"{kind}_minus", type, type, type, (a, b) => Fit(type, RangeValue.Except(Parts(a), Parts(b)), "difference"));
-                Define("*", $"{kind}_intersect", type, type, type, Intersect);
             }
+
+            Define("@>", $"{kind}_contains_elem", type, Element(family), SqlType.Bool, (a, b) => Contains(a, b));
+            Define("<@", $"elem_contained_by_{kind}", Element(family), type, SqlType.Bool, (a, b) => Contains(b, a));
+            Define("+", $"{kind}_union", type, type, type, (a, b) => Fit(type, RangeValue.Union([.. Parts(a), .. Parts(b)]), "union"));
+            Define("-", $"{kind}_minus", type, type, type, (a, b) => Fit(type, RangeValue.Except(Parts(a), Parts(b)), "difference"));
+            Define("*", $"{kind}_intersect", type, type, type, Intersect);
         }
 
         void Define(string sign, string name, SqlType left, SqlType right, SqlType result, Func<Datum, Datum, Datum> body) =>
@@ -118,6 +135,12 @@ internal static class RangeFunctions
 
     private static Datum Make(RangeFamily family, Datum lower, Datum upper, Datum flags)
     {
+        if (family.Subtype == SqlType.Int4 && family.Range.IsUserDefined
+            && Array.Exists([lower, upper], bound => !bound.IsNull && bound.AsInt is < int.MinValue or > int.MaxValue))
+        {
+            throw new DbException(SqlStates.NumericValueOutOfRange, "integer out of range");
+        }
+
         string brackets = flags.IsNull ? throw new DbException(SqlStates.DataException, "range constructor flags argument must not be null") : flags.AsText;
         return brackets is ['[' or '(', ']' or ')']
             ? RangeValue.Of(family.Range, family.Between(RangeBound.Lower(lower, brackets[0] == '['), RangeBound.Upper(upper, brackets[1] == ']')))

@@ -35,9 +35,11 @@ internal static class SessionFunctions
         foreach (string name in new[] { "txid_current", "pg_current_xact_id" })
         {
             builder.Scalar(name, [], SqlType.Int8, (_, context) => Datum.Int(Session(context).TransactionId), Volatility.Stable);
+            builder.Scalar(
+                name + "_if_assigned", [], SqlType.Int8,
+                (_, context) => Session(context).NeedsTransactionId ? Datum.Int(Session(context).TransactionId) : Datum.Null,
+                Volatility.Stable);
         }
-
-        builder.Scalar("txid_current_if_assigned", [], SqlType.Int8, (_, context) => Datum.Int(Session(context).TransactionId), Volatility.Stable);
     }
 
     private static ISessionFacts Session(EvaluationContext context) => context.Session ?? throw Unavailable("session");

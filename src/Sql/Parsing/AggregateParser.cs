@@ -30,20 +30,20 @@ internal sealed class AggregateParser(SqlParser sql)
     {
         sql.ExpectWord("aggregate");
         ObjectName name = sql.ParseFunctionName();
-        if (sql.Peek(0).Kind == TokenKind.LeftParen && sql.Peek(2).Kind == TokenKind.Equal)
-        {
-            throw sql.Unsupported(sql.Position, "the old syntax of CREATE AGGREGATE, with BASETYPE,");
-        }
 
-        List<FunctionParameter> parameters = ParseParameters();
+        // in the old syntax, the option BASETYPE gives the one parameter
+        bool isOld = sql.Peek(0).Kind == TokenKind.LeftParen && sql.Peek(2).Kind == TokenKind.Equal;
+        List<FunctionParameter>? parameters = isOld ? null : ParseParameters();
         var options = new AggregateOptions();
         sql.Expect(TokenKind.LeftParen);
         do
         {
-            options = ParseOption(options);
+            (parameters, options) = isOld && sql.AcceptWord("basetype") ? (ParseBaseType(), options) : (parameters, ParseOption(options));
         }
         while (sql.Accept(TokenKind.Comma));
         sql.Expect(TokenKind.RightParen);
+        parameters = parameters
+            ?? throw sql.ErrorAt(position, "aggregate input type must be specified", Core.SqlStates.InvalidFunctionDefinition);
         return new CreateFunctionStatement(name, IsProcedure: false, orReplace, parameters) { Aggregate = options, Position = position };
     }
 
@@ -68,6 +68,17 @@ internal sealed class AggregateParser(SqlParser sql)
         };
     }
 
+    /// <summary>The type "any" means no parameter.</summary>
+    private List<FunctionParameter> ParseBaseType()
+    {
+        sql.Expect(TokenKind.Equal);
+        int position = sql.Position;
+        TypeName type = sql.Peek(0).Kind == TokenKind.String ? new TypeName(new ObjectName([sql.StringValue()]), []) : sql.ParseTypeName();
+        return type.Name.Name.Equals("any", StringComparison.OrdinalIgnoreCase)
+            ? []
+            : [new FunctionParameter("", 'i', new FunctionType(type, IsOfColumn: false), null) { Position = position }];
+    }
+
     private void RefuseOrderedSet()
     {
         for (int ahead = 0, depth = 0; sql.Rest[ahead].Kind != TokenKind.End && (depth > 0 || ahead == 0); ahead++)
@@ -83,7 +94,7 @@ internal sealed class AggregateParser(SqlParser sql)
     private AggregateOptions ParseOption(AggregateOptions given)
     {
         int position = sql.Position;
-        string option = sql.Label();
+        string option = sql.Label() switch { "sfunc1" => "sfunc", "stype1" => "stype", "initcond1" => "initcond", var other => other };
         if (option == "finalfunc_extra")
         {
             return given with { FinalTakesExtra = !sql.Accept(TokenKind.Equal) || Choice("true", "on", "false", "off") is "true" or "on" };

@@ -27,13 +27,18 @@ public sealed record ColumnExpr(IReadOnlyList<string> Parts) : Expr
 /// <summary><c>*</c> (no parts) or <c>t.*</c>; in select lists, RETURNING, and as <c>count(t.*)</c>.</summary>
 public sealed record StarExpr(IReadOnlyList<string> Qualifier) : Expr;
 
-/// <summary>Prefix operator: <c>-</c>, <c>+</c>, <c>~</c>, <c>@</c>, ... ; NOT is <see cref="NotExpr"/>.</summary>
-public sealed record UnaryExpr(string Operator, Expr Operand) : Expr;
+/// <summary>An expression with a written operator. Its position is that of the operator.</summary>
+public abstract record OperatorExpr(string Operator) : Expr
+{
+    /// <summary>From <c>OPERATOR(schema.symbol)</c>; null when none is written.</summary>
+    public string? Schema { get; init; }
+}
 
-/// <summary>
-/// Infix operator by its symbol; <c>!=</c> is given as <c>&lt;&gt;</c>. OPERATOR(pg_catalog.~) is the same as <c>~</c>.
-/// </summary>
-public sealed record BinaryExpr(string Operator, Expr Left, Expr Right) : Expr;
+/// <summary>Prefix operator: <c>-</c>, <c>+</c>, <c>~</c>, <c>@</c>, ... ; NOT is <see cref="NotExpr"/>.</summary>
+public sealed record UnaryExpr(string Operator, Expr Operand) : OperatorExpr(Operator);
+
+/// <summary>Infix operator by its symbol; <c>!=</c> is given as <c>&lt;&gt;</c>.</summary>
+public sealed record BinaryExpr(string Operator, Expr Left, Expr Right) : OperatorExpr(Operator);
 
 /// <summary>AND of two or more terms (chains are flat).</summary>
 public sealed record AndExpr(IReadOnlyList<Expr> Terms) : Expr;
@@ -129,7 +134,7 @@ public sealed record SubqueryExpr(Query Query) : Expr;
 public sealed record ArrayQueryExpr(Query Query) : Expr;
 
 /// <summary><c>left op ANY|ALL (...)</c>: exactly one of Array and Query is there. LIKE and ILIKE come as operators <c>~~</c>, <c>~~*</c>, negated <c>!~~</c>, <c>!~~*</c>.</summary>
-public sealed record QuantifiedExpr(Expr Left, string Operator, bool IsAll, Expr? Array, Query? Query) : Expr;
+public sealed record QuantifiedExpr(Expr Left, string Operator, bool IsAll, Expr? Array, Query? Query) : OperatorExpr(Operator);
 
 public sealed record CaseExpr(Expr? Operand, IReadOnlyList<CaseWhen> Whens, Expr? Else) : Expr;
 

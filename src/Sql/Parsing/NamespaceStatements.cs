@@ -6,6 +6,9 @@ public sealed record CreateSchemaStatement(string? Name, bool IfNotExists, strin
 {
     /// <summary>The CREATE and GRANT statements that stand in it.</summary>
     public IReadOnlyList<Statement> Elements { get; init; } = [];
+
+    /// <summary>The product itself creates it, so its name may begin with <c>pg_</c>.</summary>
+    internal bool IsReserved { get; init; }
 }
 
 /// <param name="Action">A <see cref="RenameAction"/>, <see cref="OwnerAction"/> or <see cref="PlacementAction"/>.</param>

@@ -4,7 +4,7 @@ namespace Picodata.Sql.Parsing;
 public enum ObjectKind
 {
     Table, Index, View, MaterializedView, Sequence, Schema, Procedure, Function, User, Role, Database, Type, Domain, Extension, Trigger,
-    Constraint, Column, Tablespace, Plugin, Routine, Aggregate,
+    Constraint, Column, Tablespace, Plugin, Routine, Aggregate, Operator, Cast,
 }
 
 /// <summary>The words for kinds of objects in CREATE, ALTER, DROP and COMMENT, and the words that are refused there.</summary>
@@ -28,8 +28,8 @@ internal static class ObjectKinds
     /// <summary>No such object can exist, so DROP IF EXISTS succeeds.</summary>
     public static IReadOnlyList<string> Absent { get; } =
     [
-        "access method", "cast", "collation", "conversion", "event trigger", "foreign data wrapper",
-        "foreign table", "language", "operator", "operator class", "operator family", "publication", "rule",
+        "access method", "collation", "conversion", "event trigger", "foreign data wrapper",
+        "foreign table", "language", "operator class", "operator family", "publication", "rule",
         "server", "statistics", "subscription", "tablespace", "text search configuration", "text search dictionary",
         "text search parser", "text search template",
     ];
@@ -37,7 +37,7 @@ internal static class ObjectKinds
     /// <summary>CREATE with one of these words is refused with 0A000.</summary>
     public static IReadOnlyList<string> NotCreated { get; } =
     [
-        "rule", "cast", "operator", "collation", "tablespace", "server", "publication", "subscription", "plugin",
+        "rule", "operator", "collation", "tablespace", "server", "publication", "subscription", "plugin",
         "language", "statistics", "event", "foreign", "text", "access", "conversion",
     ];
 
@@ -45,13 +45,13 @@ internal static class ObjectKinds
     public static IReadOnlyList<string> NotAltered { get; } =
     [
         "extension", "plugin", "publication", "subscription", "collation", "tablespace", "language",
-        "operator", "foreign", "server", "statistics", "event", "large",
+        "operator", "foreign", "server", "statistics", "event",
     ];
 
     /// <summary>The same for DROP.</summary>
     public static IReadOnlyList<string> NotDropped { get; } =
     [
-        "rule", "cast", "operator", "collation", "server", "publication", "subscription", "language", "statistics",
+        "rule", "operator", "collation", "server", "publication", "subscription", "language", "statistics",
         "event", "foreign", "text", "access", "conversion", "transform",
     ];
 
@@ -62,6 +62,8 @@ internal static class ObjectKinds
     /// <summary>The kind as a statement names it, in lower case.</summary>
     public static string Word(this ObjectKind kind) =>
         kind == ObjectKind.MaterializedView ? "materialized view" : kind.ToString().ToLowerInvariant();
+
+    public static bool IsNotation(this ObjectKind kind) => kind is ObjectKind.Operator or ObjectKind.Cast;
 
     public static bool IsRoutine(this ObjectKind kind) => Routines.Any(routine => routine.Kind == kind);
 }

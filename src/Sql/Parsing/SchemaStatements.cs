@@ -44,7 +44,10 @@ public sealed record CreateTableStatement(ObjectName Name, bool IfNotExists, IRe
 public sealed record Distribution(bool IsGlobal, IReadOnlyList<Identifier> Columns, string? Tier) : SyntaxNode;
 
 /// <summary>A column. Type null only in CREATE TABLE AS.</summary>
-public sealed record ColumnDefinition(string Name, TypeName? Type, IReadOnlyList<ColumnConstraint> Constraints) : SyntaxNode;
+public sealed record ColumnDefinition(string Name, TypeName? Type, IReadOnlyList<ColumnConstraint> Constraints) : SyntaxNode
+{
+    public string? Collation { get; init; }
+}
 
 public abstract record ColumnConstraint : SyntaxNode
 {
@@ -143,7 +146,10 @@ public sealed record RenameAction(string NewName) : AlterAction;
 public sealed record RenameConstraintAction(string Constraint, string NewName) : AlterAction;
 
 /// <summary>ALTER COLUMN c [SET DATA] TYPE t [USING e].</summary>
-public sealed record AlterTypeAction(string Column, TypeName Type, Expr? Using) : AlterAction;
+public sealed record AlterTypeAction(string Column, TypeName Type, Expr? Using) : AlterAction
+{
+    public string? Collation { get; init; }
+}
 
 /// <summary>SET DEFAULT e (Value and Text) or DROP DEFAULT (null).</summary>
 public sealed record AlterDefaultAction(string Column, Expr? Value, string? Text) : AlterAction;

@@ -29,6 +29,9 @@ public sealed record SetStatement(SetScope Scope, string Name, IReadOnlyList<str
 /// <summary>SET TRANSACTION (one transaction) or SET SESSION CHARACTERISTICS AS TRANSACTION.</summary>
 public sealed record SetTransactionStatement(TransactionModes Modes, bool IsSession) : Statement;
 
+/// <summary>SET TRANSACTION SNAPSHOT.</summary>
+public sealed record SetSnapshotStatement(string Name) : Statement;
+
 /// <summary>SET CONSTRAINTS: accepted.</summary>
 public sealed record SetConstraintsStatement(bool IsDeferred, IReadOnlyList<ObjectName> Names) : Statement;
 

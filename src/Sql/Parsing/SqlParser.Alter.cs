@@ -57,6 +57,11 @@ public sealed partial class SqlParser
             return TakeWord() == "schema" ? ParseAlterSchema(position) : ParseAlterDatabase(position);
         }
 
+        if (new NotationParser(this).AcceptKind() is { } notation)
+        {
+            return new NotationParser(this).ParseAlter(notation, position);
+        }
+
         foreach (string kind in ObjectKinds.NotAltered)
         {
             if (IsWord(kind))
@@ -82,7 +87,7 @@ public sealed partial class SqlParser
         return new AlterTableStatement(kind, name, ifExists, actions) { Position = position };
     }
 
-    private AlterAction ParseAlterAction()
+    internal AlterAction ParseAlterAction()
     {
         if (AcceptWord("add"))
         {
@@ -232,9 +237,8 @@ public sealed partial class SqlParser
     {
         ExpectWord("type");
         TypeName type = ParseTypeName();
-        SkipCollation();
-
-        return new AlterTypeAction(column, type, Accept(Keyword.Using) ? ParseExpr() : null);
+        string? collation = ParseCollation();
+        return new AlterTypeAction(column, type, Accept(Keyword.Using) ? ParseExpr() : null) { Collation = collation };
     }
 
     private AlterAction ParseRenameAction()
@@ -382,6 +386,11 @@ public sealed partial class SqlParser
         if (IsWord("owned"))
         {
             return new OwnedParser(this).ParseDrop(position);
+        }
+
+        if (new NotationParser(this).AcceptKind() is { } notation)
+        {
+            return new NotationParser(this).ParseDrop(notation, position);
         }
 
         if (ParseDropAbsent(position) is { } absent)

@@ -41,29 +41,29 @@ public sealed partial class SqlParser
         int position = Position;
         string name = Name();
         TypeName type = ParseTypeName();
-        SkipCollation();
+        string? collation = ParseCollation();
 
         var constraints = new List<ColumnConstraint>();
         while (ParseColumnConstraint() is { } constraint)
         {
             constraints.Add(constraint);
             SkipDeferrability();
-            SkipCollation();
+            collation = ParseCollation() ?? collation;
         }
 
-        return new ColumnDefinition(name, type, constraints) { Position = position };
+        return new ColumnDefinition(name, type, constraints) { Position = position, Collation = collation };
     }
 
-    /// <summary>COLLATE of a column or an index.</summary>
-    private string? SkipCollation()
+    /// <summary>COLLATE of a column, a domain or an index.</summary>
+    private string? ParseCollation() => Accept(Keyword.Collate) ? ParseAnyName().Name : null;
+
+    /// <summary>COLLATE where none is kept.</summary>
+    private void SkipCollation()
     {
-        string? name = Accept(Keyword.Collate) ? ParseAnyName().Name : null;
-        if (name is not (null or "default" or "C" or "POSIX" or "ucs_basic"))
+        if (ParseCollation() is not (null or "default" or "C" or "POSIX" or "ucs_basic"))
         {
             Unused(UnusedClause.Collation);
         }
-
-        return name;
     }
 
     /// <summary>DEFERRABLE of other constraints than keys.</summary>

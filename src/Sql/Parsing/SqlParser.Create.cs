@@ -99,6 +99,11 @@ public sealed partial class SqlParser
             return new ExtensionParser(this).ParseCreate(position);
         }
 
+        if (new NotationParser(this).AcceptKind() is { } notation)
+        {
+            return new NotationParser(this).ParseCreate(notation, position);
+        }
+
         foreach (string kind in ObjectKinds.NotCreated)
         {
             if (IsWord(kind))
@@ -317,7 +322,7 @@ public sealed partial class SqlParser
         int parentheses = _tokens[first].Kind == TokenKind.LeftParen ? 1 : 0;
         Token last = _tokens[_at - 1 - parentheses];
         string text = _sql[_tokens[first + parentheses].Start..(last.Start + last.Length)];
-        string? collation = SkipCollation(), operatorClass = null;
+        string? collation = ParseCollation(), operatorClass = null;
         if (expr is CollateExpr collate)
         {
             (expr, collation) = (collate.Operand, collation ?? collate.Collation.Name);

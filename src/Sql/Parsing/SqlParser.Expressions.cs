@@ -80,11 +80,23 @@ public sealed partial class SqlParser
         Keyword.In or Keyword.Between or Keyword.Like or Keyword.ILike or Keyword.Overlaps => MatchLevel,
         Keyword.Similar => IsWord(in Peek(1), "to") ? MatchLevel : 0,
         Keyword.Not => Peek(1).Keyword is Keyword.In or Keyword.Between or Keyword.Like or Keyword.ILike or Keyword.Similar ? MatchLevel : 0,
-        Keyword.Operator => Peek(1).Kind == TokenKind.LeftParen ? OtherLevel : 0,
+        Keyword.Operator => Peek(1).Kind == TokenKind.LeftParen ? QualifiedLevel() : 0,
         Keyword.At => IsWord(in Peek(1), "time") ? AtLevel : 0,
         Keyword.Collate => CollateLevel,
         _ => 0,
     };
+
+    /// <summary>A quoted symbol keeps its precedence. Stored texts name users' operators so (<see cref="OperatorNames"/>).</summary>
+    private int QualifiedLevel() => Peek(4) is not { Kind: TokenKind.QuotedWord } quoted || Peek(5).Kind != TokenKind.RightParen
+        ? OtherLevel
+        : _sql.AsSpan(quoted.Start + 1, quoted.Length - 2) switch
+        {
+            "=" or "<>" or "<" or "<=" or ">" or ">=" => CompareLevel,
+            "+" or "-" => AddLevel,
+            "*" or "/" or "%" => MultiplyLevel,
+            "^" => PowerLevel,
+            _ => OtherLevel,
+        };
 
     private Expr Chain(Expr first, Keyword word)
     {
@@ -102,55 +114,71 @@ public sealed partial class SqlParser
     private Expr ParseComparison(Expr left)
     {
         int position = Position;
-        string symbol = OperatorSymbol();
+        (string? schema, string symbol) = QualifiedOperator();
         if (IsQuantifier())
         {
-            return ParseQuantified(left, symbol, position);
+            return ParseQuantified(left, symbol, position) with { Schema = schema };
         }
 
-        var result = new BinaryExpr(symbol, left, ParseExpr(CompareLevel + 1)) { Position = position };
+        var result = new BinaryExpr(symbol, left, ParseExpr(CompareLevel + 1)) { Position = position, Schema = schema };
         return InfixLevel() == CompareLevel ? throw SyntaxError() : result;
     }
 
     private Expr ParseOperator(Expr left, int level)
     {
         int position = Position;
-        string symbol = OperatorSymbol();
+        (string? schema, string symbol) = QualifiedOperator();
         if (IsQuantifier())
         {
-            return ParseQuantified(left, symbol, position);
+            return ParseQuantified(left, symbol, position) with { Schema = schema };
         }
 
         Expr right = ParseExpr(level + 1);
-        return symbol switch
+        return (schema is null or "pg_catalog" ? symbol : "") switch
         {
             "~~" => new LikeExpr(LikeKind.Like, left, right, null, false) { Position = position },
             "!~~" => new LikeExpr(LikeKind.Like, left, right, null, true) { Position = position },
             "~~*" => new LikeExpr(LikeKind.ILike, left, right, null, false) { Position = position },
             "!~~*" => new LikeExpr(LikeKind.ILike, left, right, null, true) { Position = position },
-            _ => new BinaryExpr(symbol, left, right) { Position = position },
+            _ => new BinaryExpr(symbol, left, right) { Position = position, Schema = schema },
         };
     }
 
     /// <summary>Eats an operator token or OPERATOR(schema.symbol).</summary>
-    internal string OperatorSymbol()
-    {
-        StackGuard.Check();
-        if (Word == Keyword.Operator)
-        {
-            _at++;
-            Expect(TokenKind.LeftParen);
-            while (Kind is TokenKind.Word or TokenKind.QuotedWord)
-            {
-                _at++;
-                Expect(TokenKind.Dot);
-            }
+    internal string OperatorSymbol() => QualifiedOperator().Symbol;
 
-            string inner = OperatorSymbol();
-            Expect(TokenKind.RightParen);
-            return inner;
+    private (string? Schema, string Symbol) QualifiedOperator()
+    {
+        if (!Accept(Keyword.Operator))
+        {
+            return (null, BareOperator());
         }
 
+        Expect(TokenKind.LeftParen);
+        ObjectName name = ParseOperatorName();
+        Expect(TokenKind.RightParen);
+        return (name.Schema, name.Name);
+    }
+
+    /// <summary>A symbol, possibly after a schema and a dot.</summary>
+    internal ObjectName ParseOperatorName()
+    {
+        int position = Position;
+        var parts = new List<string>(2);
+        while (Kind is TokenKind.Word or TokenKind.QuotedWord && Peek(1).Kind == TokenKind.Dot)
+        {
+            parts.Add(TakeWord());
+            _at++;
+        }
+
+        bool isQuoted = parts.Count > 0 && Kind == TokenKind.QuotedWord
+            && OperatorNames.IsSymbol(_sql.AsSpan(_tokens[_at].Start + 1, _tokens[_at].Length - 2));
+        parts.Add(isQuoted ? TakeWord() : BareOperator());
+        return new ObjectName(parts) { Position = position };
+    }
+
+    private string BareOperator()
+    {
         TokenKind kind = Kind;
         string? symbol = kind switch
         {
@@ -190,7 +218,7 @@ public sealed partial class SqlParser
 
     private bool IsQuantifier() => Word is Keyword.Any or Keyword.Some or Keyword.All && Peek(1).Kind == TokenKind.LeftParen;
 
-    private Expr ParseQuantified(Expr left, string symbol, int position)
+    private QuantifiedExpr ParseQuantified(Expr left, string symbol, int position)
     {
         bool isAll = Word == Keyword.All;
         _at++;
@@ -320,7 +348,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A dotted name whose parts may be any words (collations, types: <c>pg_catalog.default</c>).</summary>
-    private ObjectName ParseAnyName()
+    internal ObjectName ParseAnyName()
     {
         int position = Position;
         var parts = new List<string>(2) { Label() };
@@ -344,14 +372,24 @@ public sealed partial class SqlParser
                 _at++;
                 return new UnaryExpr("+", ParseExpr(SignLevel)) { Position = position };
             case TokenKind.Operator:
-                string symbol = OperatorSymbol();
-                return new UnaryExpr(symbol, ParseExpr(OtherLevel + 1)) { Position = position };
+            case TokenKind.Word when Word == Keyword.Operator && Peek(1).Kind == TokenKind.LeftParen && IsOperatorName(ahead: 2):
+                int level = Kind == TokenKind.Word && QualifiedLevel() == AddLevel ? SignLevel : OtherLevel + 1;
+                (string? schema, string symbol) = QualifiedOperator();
+                return new UnaryExpr(symbol, ParseExpr(level)) { Position = position, Schema = schema };
             case TokenKind.Word when Word == Keyword.Not:
                 _at++;
                 return new NotExpr(ParseExpr(NotLevel)) { Position = position };
             default:
                 return ParsePostfix(ParsePrimary());
         }
+    }
+
+    /// <summary>Tells <c>OPERATOR(s.-) x</c> from the call of a function named operator.</summary>
+    private bool IsOperatorName(int ahead)
+    {
+        ahead += Peek(ahead + 1).Kind == TokenKind.Dot ? 2 : 0;
+        return Peek(ahead + 1).Kind == TokenKind.RightParen
+            && OperatorNames.IsSymbol(_sql.AsSpan(Peek(ahead).Start, Peek(ahead).Length).Trim('"'));
     }
 
     /// <summary>A minus before a number is part of the number, so that the least int8 can be written.</summary>

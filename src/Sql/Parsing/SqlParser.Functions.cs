@@ -266,14 +266,14 @@ public sealed partial class SqlParser
     }
 
     /// <summary>The types that tell a function from others of its name: those of its inputs.</summary>
-    private List<TypeName> ParseInputTypes(bool isAggregate = false) =>
+    internal List<TypeName> ParseInputTypes(bool isAggregate = false) =>
     [
         .. (isAggregate ? new AggregateParser(this).ParseParameters() : ParseFunctionParameters()).Where(one => one.Mode != 'o')
             .Select(parameter => parameter.Type.IsOfColumn ? throw Unsupported(parameter.Position, "%TYPE in the name of a function") : parameter.Type.Name),
     ];
 
     /// <summary>The input types after the name of a routine; null when there is no list.</summary>
-    private List<TypeName>? ParseSignature(ObjectKind kind) => kind == ObjectKind.Aggregate ? ParseInputTypes(isAggregate: true)
+    internal List<TypeName>? ParseSignature(ObjectKind kind) => kind == ObjectKind.Aggregate ? ParseInputTypes(isAggregate: true)
         : kind.IsRoutine() && Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
 
     private Statement ParseAlterFunction(int position)

@@ -169,7 +169,8 @@ public sealed partial class SqlParser
         if (IsWord("transaction") && Peek(1).Kind == TokenKind.Word && Peek(1).Keyword != Keyword.To)
         {
             _at++;
-            return new SetTransactionStatement(ParseModes(true), false) { Position = position };
+            return AcceptWord("snapshot") ? new SetSnapshotStatement(StringValue()) { Position = position }
+                : new SetTransactionStatement(ParseModes(true), false) { Position = position };
         }
 
         if (AcceptWord("constraints"))

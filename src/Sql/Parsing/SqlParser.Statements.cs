@@ -44,7 +44,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A clause has no effect; told once.</summary>
-    private void Unused(UnusedClause clause)
+    internal void Unused(UnusedClause clause)
     {
         if (!_unused.Contains(clause))
         {
@@ -139,7 +139,7 @@ public sealed partial class SqlParser
         Keyword.Copy => ParseCopy(),
         Keyword.Create => ParseCreate(),
         Keyword.Drop => ParseDrop(),
-        Keyword.Alter => ParseAlter(),
+        Keyword.Alter => new LargeObjectParser(this).TryParse() ?? ParseAlter(),
         Keyword.Truncate => ParseTruncate(),
         Keyword.Prepare => ParsePrepare(),
         Keyword.Execute => ParseExecute(),
@@ -150,9 +150,9 @@ public sealed partial class SqlParser
         Keyword.Call => ParseProcedureCall(),
         Keyword.Do => ParseAnyDo(),
         Keyword.Backup => new BackupParser(this).ParseBackup(),
-        Keyword.Grant => ParseGrant(),
+        Keyword.Grant => new LargeObjectParser(this).TryParse() ?? ParseGrant(),
         Keyword.Analyze or Keyword.Analyse => ParseVacuum(),
-        _ => ParseRareStatement(),
+        _ => new LargeObjectParser(this).TryParse() ?? ParseRareStatement(),
     };
 
     /// <summary>Statements that begin with a word that is no keyword by number.</summary>
@@ -196,7 +196,7 @@ public sealed partial class SqlParser
 
         if (IsWord("comment"))
         {
-            return ParseComment();
+            return new CommentParser(this).Parse();
         }
 
         if (IsWord("audit"))
@@ -436,35 +436,5 @@ public sealed partial class SqlParser
         ExpectWord("notify");
         string channel = Name();
         return new NotifyStatement(channel, Accept(TokenKind.Comma) ? StringValue() : "") { Position = position };
-    }
-
-    private CommentStatement ParseComment()
-    {
-        int position = Position;
-        _at++;
-        Expect(Keyword.On);
-        string kind = Label();
-        if (kind == "materialized")
-        {
-            ExpectWord("view");
-            kind = "materialized view";
-        }
-
-        ObjectName name = ParseAnyName();
-        List<TypeName>? types = ObjectKinds.Routine(kind) is { } routine ? ParseSignature(routine)
-            : Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
-        if (Accept(Keyword.On))
-        {
-            if (IsWord("domain") && Peek(1).Keyword != Keyword.Is && Peek(1).Kind != TokenKind.Dot)
-            {
-                kind = $"{TakeWord()} {kind}";
-            }
-
-            name = new ObjectName([.. ParseAnyName().Parts, name.Name]) { Position = name.Position };
-        }
-
-        Expect(Keyword.Is);
-        string? text = Accept(Keyword.Null) ? null : StringValue();
-        return new CommentStatement(kind, name, text) { Position = position, ArgumentTypes = types };
     }
 }

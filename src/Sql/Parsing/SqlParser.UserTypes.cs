@@ -10,19 +10,20 @@ public sealed partial class SqlParser
         if (isDomain)
         {
             Accept(Keyword.As);
-            ColumnDefinition domain = ParseTyped(statement.Name.Name, Position);
+            var domain = new ColumnDefinition(statement.Name.Name, null, []) { Position = Position };
+            domain = domain with { Type = ParseTypeName(), Collation = ParseCollation() };
             var constraints = new List<ColumnConstraint>();
             while (ParseColumnConstraint() is { } constraint)
             {
                 constraints.Add(constraint);
-                SkipCollation();
+                domain = domain with { Collation = ParseCollation() ?? domain.Collation };
             }
 
             return statement with { Domain = domain with { Constraints = constraints } };
         }
 
         return AcceptWords("as", "enum") ? statement with { Labels = ListOrNothing(StringValue) }
-            : AcceptWords("as", "range") ? Unsupported("CREATE TYPE AS RANGE")
+            : AcceptWords("as", "range") ? statement with { Range = new RangeParser(this).ParseOptions() }
             : Accept(Keyword.As) ? statement with { Attributes = ListOrNothing(ParseAttribute) }
             : Unsupported("CREATE TYPE of a base or shell type");
     }

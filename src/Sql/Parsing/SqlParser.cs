@@ -192,7 +192,7 @@ public sealed partial class SqlParser
     /// <summary>True when the present token is this unquoted word (lower case), keyword or not.</summary>
     private bool IsWord(string lower) => IsWord(in _tokens[_at], lower);
 
-    private bool IsWord(in Token token, string lower) => token.Kind == TokenKind.Word && Keywords.EqualsLower(_sql.AsSpan(token.Start, token.Length), lower);
+    internal bool IsWord(in Token token, string lower) => token.Kind == TokenKind.Word && Keywords.EqualsLower(_sql.AsSpan(token.Start, token.Length), lower);
 
     internal bool AcceptWord(string lower)
     {
@@ -236,7 +236,7 @@ public sealed partial class SqlParser
         }
     }
 
-    private bool AcceptIfExists()
+    internal bool AcceptIfExists()
     {
         if (!IsWord("if") || Peek(1).Keyword != Keyword.Exists)
         {

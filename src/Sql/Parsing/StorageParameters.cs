@@ -30,6 +30,9 @@ internal static class StorageParameters
 
     public static void CheckIndex(IReadOnlyList<(string Name, string? Value)> parameters) => Check(parameters, OfIndexes);
 
+    /// <summary>False for the parameters that only Picodata's indexes have. PostgreSQL could not load them from a dump.</summary>
+    public static bool IsOfPostgres(string name) => !OfVinyl.Contains(name) && name is not ("dimension" or "distance" or "hint");
+
     /// <summary>The value of a boolean parameter; true when none is written.</summary>
     public static bool IsOn(string name, string? value) => value?.ToLowerInvariant() switch
     {

@@ -11,6 +11,8 @@ public sealed record CreateTypeStatement(ObjectName Name) : Statement
 
     /// <summary>A domain's base type and constraints, written as a column's.</summary>
     public ColumnDefinition? Domain { get; init; }
+
+    public RangeOptions? Range { get; init; }
 }
 
 /// <summary>ALTER TYPE and ALTER DOMAIN. Attributes are changed by the actions of columns, and so is a domain, where the column's name is empty.</summary>

@@ -25,6 +25,8 @@ internal static class ColumnTerms
     private static ColumnTerm? TermOf(BoundExpression condition, BoundRange range) => condition switch
     {
         BoundComparison { Operator: ComparisonOperator.NotEqual } => null,
+        BoundComparison { Operator: > ComparisonOperator.NotEqual } c when c.Left.Type == SqlType.Collated =>
+            CollatedBound(c.Left, c.Operator, c.Right, range, c) ?? CollatedBound(c.Right, Conditions.Flip(c.Operator), c.Left, range, c),
         BoundComparison c when OwnColumn(c.Left, range) is { } left && IsFixed(c.Right, range, left) =>
             new ColumnTerm(left.Column, c.Operator, c.Right, null, false, condition),
         BoundComparison c when OwnColumn(c.Right, range) is { } right && IsFixed(c.Left, range, right) =>
@@ -61,16 +63,31 @@ internal static class ColumnTerms
 
     private static void AddRowBound(BoundRow columns, ComparisonOperator op, BoundRow values, BoundRange range, List<ColumnTerm> terms)
     {
-        (int Ordinal, BoundExpression Value)[] pairs = [.. columns.Fields.Zip(values.Fields)
-            .TakeWhile(pair => OwnColumn(pair.First, range) is { } column && IsFixed(pair.Second, range, column))
-            .Select(pair => (OwnColumn(pair.First, range)!.Column, pair.Second))];
+        (int Ordinal, BoundExpression Value, string? Locale)[] pairs =
+            [.. columns.Fields.Zip(values.Fields, (column, value) => Pair(column, value, range)).TakeWhile(pair => pair is not null)
+                .Select(pair => pair!.Value)];
         if (pairs.Length > 0)
         {
             op = op >= ComparisonOperator.Greater ? ComparisonOperator.GreaterOrEqual : ComparisonOperator.LessOrEqual;
-            var first = new BoundComparison(op, columns.Fields[0], pairs[0].Value);
+            var first = new BoundComparison(op, columns.Fields[0], values.Fields[0]);
 
             // in front, because the first bound of a column is taken and this one says more than a plain one
-            terms.Insert(0, new ColumnTerm(pairs[0].Ordinal, op, pairs[0].Value, null, false, first) { Further = pairs[1..] });
+            (int ordinal, BoundExpression value, string? locale) = pairs[0];
+            terms.Insert(0, new ColumnTerm(ordinal, op, value, null, false, first) { Further = pairs[1..], Locale = locale });
         }
     }
+
+    private static ColumnTerm? CollatedBound(
+        BoundExpression column, ComparisonOperator op, BoundExpression value, BoundRange range, BoundExpression source) =>
+        Pair(column, value, range) is var (ordinal, text, locale)
+            ? new ColumnTerm(ordinal, op, text, null, false, source) { Locale = locale }
+            : null;
+
+    /// <summary>A column and a fixed value that is compared with it, possibly by a language.</summary>
+    private static (int Ordinal, BoundExpression Value, string? Locale)? Pair(
+        BoundExpression left, BoundExpression right, BoundRange range) =>
+        (Collations.Inside(left), Collations.Inside(right)) is var ((own, locale), (value, other)) && locale == other
+        && OwnColumn(own, range) is { } column && IsFixed(value, range, column)
+            ? (column.Column, value, locale)
+            : null;
 }

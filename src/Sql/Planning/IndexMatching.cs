@@ -8,7 +8,10 @@ internal readonly record struct ColumnTerm(
     BoundExpression Source)
 {
     /// <summary>Of a row comparison: the columns and values after this one.</summary>
-    public (int Ordinal, BoundExpression Value)[]? Further { get; init; }
+    public (int Ordinal, BoundExpression Value, string? Locale)[]? Further { get; init; }
+
+    /// <summary>Of a bound: the language in whose order it is one; null for code points.</summary>
+    public string? Locale { get; init; }
 }
 
 /// <summary>Tells which conditions and orders an index can serve.</summary>
@@ -87,6 +90,10 @@ internal static class IndexMatching
         return -1;
     }
 
+    /// <summary>Where ICU is missing, a tree with a language is in the order of code points, and serves neither order.</summary>
+    public static bool HasOrder(IndexPart part, string? locale) =>
+        part.Locale == locale && (locale is null || Storage.Collator.Find(locale) is not null);
+
     public static BoundColumn? OwnColumn(BoundExpression e, BoundRange range) =>
         Conditions.Bare(e) is BoundColumn column && ReferenceEquals(column.Range, range) ? column : null;
 
@@ -107,10 +114,11 @@ internal static class IndexMatching
         int part = 0;
 
         // a unique key settles the order of its own table's columns, not of those that are joined to it
-        bool areAllOwn = wish.Keys.All(key => OwnColumn(key.Expression, table.Range) is not null);
+        bool areAllOwn = wish.Keys.All(key => OwnColumn(Collations.Inside(key.Expression).Value, table.Range) is not null);
         foreach (BoundSortKey key in wish.Keys)
         {
-            if (OwnColumn(key.Expression, table.Range) is not { } column)
+            (BoundExpression value, string? locale) = Collations.Inside(key.Expression);
+            if (OwnColumn(value, table.Range) is not { } column)
             {
                 return false;
             }
@@ -131,7 +139,7 @@ internal static class IndexMatching
                 return areAllOwn && isSet && index.IsUnique && index.Parts.All(p => !table.Table.Columns[p.Ordinal].IsNullable);
             }
 
-            if (index.Parts[part].Ordinal != column.Column)
+            if (index.Parts[part].Ordinal != column.Column || !HasOrder(index.Parts[part], locale))
             {
                 return false;
             }

@@ -96,7 +96,9 @@ public sealed partial class Planner
         scanned = isWhole ? 1 : Math.Max(1, scanned);
         bool isMany = range.In is not null || range.InArray is not null;
         (bool reverse, bool movesNulls) = (false, false);
-        bool ordered = wish is not null
+
+        // The values of a list are visited in the order of code points.
+        bool ordered = wish is not null && !(isMany && index.Parts[part].Locale is not null) && !HasForeignOrder(table, index)
             && MatchesOrder(table, index, equal.Count, OverKeyFields(table, index, wish), terms, out reverse, out movesNulls)
             && (!movesNulls || MayMoveNulls(table, conditions));
 
@@ -115,6 +117,10 @@ public sealed partial class Planner
             Cost = DescentCost + (read * RowCost * 1.05) + (read * FilterCost * others) + SortCost(wish, ordered, scanned, passing),
         };
     }
+
+    /// <summary>Fragments cannot name the order of a tree with a language. The owners plan their part again, and use it.</summary>
+    private bool HasForeignOrder(BoundTableSource table, TableIndex index) =>
+        index.Parts.Any(part => part.Locale is not null) && isSpread?.Invoke(table.Table.SpaceId) == true;
 
     /// <summary>
     /// A lookup gives its rows in the index's own order. The sort of a spread table goes to the owners, who plan it again.
@@ -144,7 +150,7 @@ public sealed partial class Planner
         ScanBound? lower = null, upper = null;
         foreach (ColumnTerm term in terms)
         {
-            if (term.Ordinal != part.Ordinal || term.Operator == ComparisonOperator.Equal)
+            if (term.Ordinal != part.Ordinal || term.Operator == ComparisonOperator.Equal || !HasOrder(part, term.Locale))
             {
                 continue;
             }

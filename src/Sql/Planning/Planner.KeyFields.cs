@@ -31,7 +31,15 @@ public sealed partial class Planner
             NoteParameters(own.Keys, conditions);
         }
 
+        // See HasForeignOrder.
+        if (terms.Exists(HasLocale) && isSpread?.Invoke(table.Table.SpaceId) == true)
+        {
+            terms.RemoveAll(HasLocale);
+        }
+
         return terms;
+
+        static bool HasLocale(ColumnTerm term) => term.Locale is not null || term.Further?.Any(next => next.Locale is not null) == true;
     }
 
     private IndexExpressions ExpressionsOf(BoundTableSource table, TableIndex index)
@@ -73,7 +81,7 @@ public sealed partial class Planner
                 .Select(term => ReferenceEquals(term.Source, overFields) ? term with { Source = condition } : term));
         }
 
-        BoundExpression Field(BoundExpression operand) => KeyField(table, index, operand) ?? operand;
+        BoundExpression Field(BoundExpression operand) => InKeyField(table, index, operand);
     }
 
     /// <summary>The field of the index that holds the expression, in the rows of its predicate; null when there is none.</summary>
@@ -108,6 +116,9 @@ public sealed partial class Planner
         }
 
         NoteParameters(ExpressionsOf(table, index).Keys, wish.Keys.Select(key => key.Expression));
-        return wish with { Keys = [.. wish.Keys.Select(key => key with { Expression = KeyField(table, index, key.Expression) ?? key.Expression })] };
+        return wish with { Keys = [.. wish.Keys.Select(key => key with { Expression = InKeyField(table, index, key.Expression) })] };
     }
+
+    private BoundExpression InKeyField(BoundTableSource table, TableIndex index, BoundExpression expression) =>
+        Collations.MapInside(expression, value => KeyField(table, index, value) ?? value);
 }

@@ -14,7 +14,8 @@ public sealed partial class Planner
     /// <summary>Values of a row comparison for the parts behind <paramref name="part"/>, as far as they run in its direction.</summary>
     private static BoundExpression[] FurtherValues(ColumnTerm term, TableIndex index, int part) =>
         [.. (term.Further ?? []).Zip(index.Parts.Skip(part + 1))
-            .TakeWhile(pair => pair.First.Ordinal == pair.Second.Ordinal && pair.Second.Descending == index.Parts[part].Descending)
+            .TakeWhile(pair => pair.First.Ordinal == pair.Second.Ordinal && pair.Second.Descending == index.Parts[part].Descending
+                && HasOrder(pair.Second, pair.First.Locale))
             .Select(pair => pair.First.Value)];
 
     /// <summary>A scan of an index whose bounds or list come from the other side of a join; null when there is none.</summary>

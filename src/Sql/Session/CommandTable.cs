@@ -39,7 +39,10 @@ internal static class CommandTable
         Ddl<CreateTypeStatement>(TypeDdl.Create),
         Ddl<AlterTypeStatement>(TypeDdl.Alter),
         Ddl<CreateFunctionStatement>(FunctionDdl.Create),
+        Ddl<AlterFunctionStatement>("ALTER OPERATOR", NotationDdl.Alter, alter => alter.Kind.IsNotation()),
         Ddl<AlterFunctionStatement>(FunctionChanges.Alter),
+        Ddl<CreateOperatorStatement>("CREATE OPERATOR", NotationDdl.CreateOperator),
+        Ddl<CreateCastStatement>("CREATE CAST", NotationDdl.CreateCast),
         Ddl<CreateProcedureStatement>("CREATE PROCEDURE", RoutineDdl.Create),
         Ddl<CreateTriggerStatement>("CREATE TRIGGER", CreateTrigger),
         Ddl<RenameTriggerStatement>("ALTER TRIGGER", TriggerDdl.Rename),
@@ -64,6 +67,7 @@ internal static class CommandTable
 
         // DROP and COMMENT, by kind of object
         Ddl<DropStatement>(FunctionChanges.Drop, drop => drop.Kind.IsRoutine()),
+        Ddl<DropStatement>(NotationDdl.Drop, drop => drop.Kind.IsNotation()),
         Ddl<DropStatement>("DROP SCHEMA", SchemaDdl.Drop, drop => drop.Kind is ObjectKind.Schema),
         Ddl<DropStatement>("DROP EXTENSION", ExtensionDdl.Drop, drop => drop.Kind is ObjectKind.Extension),
         Ddl<DropStatement>(TypeDdl.Drop, drop => drop.Kind is ObjectKind.Type or ObjectKind.Domain),
@@ -74,6 +78,7 @@ internal static class CommandTable
         Now<DropAbsentStatement>(SkipDrop),
         Ddl<CommentStatement>("COMMENT", TriggerDdl.Comment, comment => comment.Kind is "trigger"),
         Ddl<CommentStatement>("COMMENT", FunctionChanges.Comment, comment => ObjectKinds.Routine(comment.Kind) is not null),
+        Ddl<CommentStatement>("COMMENT", NotationDdl.Comment, comment => comment.Kind is "operator" or "cast"),
         Ddl<CommentStatement>("COMMENT", ExtensionDdl.Comment, comment => comment.Kind is "extension"),
         Ddl<CommentStatement>("COMMENT", CommentDdl.Run),
 
@@ -89,6 +94,7 @@ internal static class CommandTable
         // Statements that run other statements
         Rows<DoStatement>((on, block, _, _) => on.Blocks.RunAsync(block)),
         Rows<PlpgsqlBlockStatement>((on, block, _, _) => on.Calls.RunPlpgsqlAsync(block)),
+        Tag<LargeObjectStatement>((on, change) => on.Calls.RunAsync(change)),
         Rows<CallStatement>((on, call, _, parameters) => on.Calls.RunAsync(call, parameters)),
         Rows<ExplainStatement>((on, explain, _, _) => on.Blocks.RunAsync(explain), explain => explain.Target is DoStatement),
         Rows<ExplainStatement>((on, explain, sql, parameters) => on.Explain.RunAsync(explain, sql, parameters)),
@@ -102,6 +108,7 @@ internal static class CommandTable
         // The state of the session and of its transaction
         Now<SetStatement>((on, set) => on.Settings.Set(set)),
         Now<SetTransactionStatement>((on, set) => on.Settings.SetTransaction(set)),
+        Tag<SetSnapshotStatement>((on, set) => on.Snapshots.ImportAsync(set.Name)),
         Rows<ShowStatement>((on, show, _, _) => new(on.Settings.Show(show))),
         Now<ResetStatement>((on, reset) => reset.Name == "all" ? on.Discard.ResetAll() : on.Settings.Reset(reset.Name)),
         Tag<DiscardStatement>((on, discard) => on.Discard.RunAsync(discard)),

@@ -18,7 +18,7 @@ internal sealed class CursorKeys(IReadOnlyList<TableDef> tables, StoredResult ro
     public static Datum Current(Portal cursor, TableDef table, int part, bool isHeld)
     {
         string? fault = isHeld ? "is held from a previous transaction"
-            : cursor.Keys?.tables.Count(known => HasSameKey(known, table)) != 1 ? $"is not a simply updatable scan of table \"{table.Name}\""
+            : cursor.Parts?.Keys?.tables.Count(known => HasSameKey(known, table)) != 1 ? $"is not a simply updatable scan of table \"{table.Name}\""
             : cursor.At < 1 || cursor.At > cursor.Kept!.Count ? "is not positioned on a row"
             : null;
         if (fault is not null)
@@ -26,7 +26,7 @@ internal sealed class CursorKeys(IReadOnlyList<TableDef> tables, StoredResult ro
             throw new DbException(SqlStates.InvalidCursorState, $"cursor \"{cursor.Name}\" {fault}");
         }
 
-        CursorKeys keys = cursor.Keys!;
+        CursorKeys keys = cursor.Parts?.Keys!;
         int first = keys.tables.TakeWhile(known => !HasSameKey(known, table)).Sum(known => known.RowKey.Count());
         return keys.rows[cursor.At - 1][^keys.Width..][first + part];
     }

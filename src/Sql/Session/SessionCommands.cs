@@ -11,6 +11,8 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 {
     public required DdlCommands Ddl { get => AtHome(field); init; }
 
+    public required SessionSnapshots Snapshots { get => AtHome(field); init; }
+
     public required CopyCommand Copy { get => AtHome(field); init; }
 
     public required ExplainCommand Explain { get => AtHome(field); init; }

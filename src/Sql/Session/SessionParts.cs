@@ -127,6 +127,8 @@ internal sealed class SessionParts
         if (core.Direct is null)
         {
             core.Evaluation.SetFeature<ISystemAccess>(system);
+            core.Evaluation.SetFeature(new SessionSnapshots(core.Engine, core.Login, core.Transaction, core.Evaluation, core.Work));
+            core.Evaluation.SetFeature(new LargeObjectSession(host, core.Transaction, core.Identity));
         }
         else
         {
@@ -151,6 +153,7 @@ internal sealed class SessionParts
             Ddl = new DdlCommands(Ddl, tables, views, namespaces, users, system),
             Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),
             Explain = explainer,
+            Snapshots = core.Evaluation.FindFeature<SessionSnapshots>()!,
             Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
             OwnerBackups = new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
             Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),

@@ -28,7 +28,6 @@ internal sealed class SessionTransaction(
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
     private bool isStatementOpen;
-    private bool hasCheckedMembers;
     private int channelsAtStatement;
 
     /// <summary>Storage's transaction; null while nothing has been read or written.</summary>
@@ -39,6 +38,8 @@ internal sealed class SessionTransaction(
 
     /// <summary>What LISTEN and NOTIFY have said in it is taken back with its statements and savepoints.</summary>
     public required SessionChannels Channels { get; init; }
+
+    public TransactionIdentity Identity { get; } = new(engine.Sessions.Ids);
 
     /// <summary>Its session is a rented one: it may write where other sessions only read.</summary>
     public bool IsDirect => round is not null;
@@ -121,6 +122,10 @@ internal sealed class SessionTransaction(
         block.Modes = Modes with { IsolationName = begun.Isolation ?? Modes.IsolationName, IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
         block.IsOpen = true;
         evaluation.TransactionTimestamp = begun.Timestamp;
+        if (!IsDirect && Isolation != IsolationLevel.ReadCommitted)
+        {
+            Identity.NoteEarlierView(engine.Sessions.Ids.ClockAt(begun.Timestamp));
+        }
     }
 
     /// <summary>Storage's transaction, begun when there is none.</summary>
@@ -150,6 +155,11 @@ internal sealed class SessionTransaction(
     {
         Transaction current = Ensure();
         current.BeginStatement();
+        if (suspended.Count == 0)
+        {
+            Identity.NoteView(current.KeepsView);
+        }
+
         channelsAtStatement = Channels.Mark;
         isStatementOpen = true;
         if (engine.IsStandby)
@@ -193,6 +203,7 @@ internal sealed class SessionTransaction(
         if (Elsewhere is null)
         {
             Elsewhere = shards.Begin(Ensure(), Isolation);
+            Identity.NoteView(isForLife: true);
             for (int i = 0; i < suspended.Count; i++)
             {
                 Elsewhere.Suspend();
@@ -230,10 +241,10 @@ internal sealed class SessionTransaction(
     /// <summary>Before a statement reaches rows at other places: 0A000 when one of them may not know the isolation level.</summary>
     public void CheckMembers()
     {
-        if (Isolation == IsolationLevel.Serializable && !hasCheckedMembers)
+        if (Isolation == IsolationLevel.Serializable && !changes.HasCheckedMembers)
         {
             MemberVersions.Require(Storage!, ClusterFeature.SerializableShards);
-            hasCheckedMembers = true;
+            changes.HasCheckedMembers = true;
         }
     }
 
@@ -412,6 +423,7 @@ internal sealed class SessionTransaction(
             }
 
             settings.Commit();
+            Identity.End(isCommitted: true);
         }
         catch (DbException)
         {
@@ -446,6 +458,7 @@ internal sealed class SessionTransaction(
     {
         (Storage, Elsewhere) = (null, null);
         settings.Commit();
+        Identity.Detach();
         Leave();
     }
 
@@ -478,6 +491,8 @@ internal sealed class SessionTransaction(
             ending.Rollback();
             ending.Dispose();
         }
+
+        Identity.End(isCommitted: false);
     }
 
     /// <summary>An error in a block, whose work was rolled back to its newest savepoint, or given up.</summary>
@@ -535,7 +550,8 @@ internal sealed class SessionTransaction(
 
     private void Leave()
     {
-        (hasCheckedMembers, FirstStamp) = (false, ++Stamp);
+        (changes.HasCheckedMembers, FirstStamp) = (false, ++Stamp);
+        Identity.End(isCommitted: null);
         savepoints.Clear();
         changes.Clear();
         block.Clear();

@@ -30,10 +30,11 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         var planBudget = new PlanBudget(options.ClientMemory);
         Plans = new PlanCaches(planBudget, options.Counters.For(0));
         Direct = new DirectSessions(this);
-        Named = new NamedTransactions(database, AdvisoryLocks);
+        var ids = new Functions.TransactionIds(time);
+        Named = new NamedTransactions(database, AdvisoryLocks, ids);
         committed = new CommittedCatalog(database, options, Named, new PartitionUpgrade(this));
         Parameters = new EngineParameters(database, options, committed);
-        Sessions = new SessionRegistry(committed, options.ClientMemory, time, log);
+        Sessions = new SessionRegistry(committed, options.ClientMemory, ids, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
         Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf, planBudget);
         WaitingThreads = new WaitingThreads("statement", SystemParameter.MostConnections + SessionsOfAdmin);

@@ -71,7 +71,8 @@ internal static class IndexRows
         .Set("indisclustered", index.Options.IsClustered)
         .Set("indisreplident", index.Options.IsReplicaIdentity)
         .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
-        .SetArray("indcollation", ColumnsOf(table, index).Take(index.Keys.Count).Select(column => (long)SystemScan.CollationOf(column.Type)))
+        .SetArray("indcollation", index.Keys.Zip(ColumnsOf(table, index), (key, column) =>
+            (long)((key.Collation is null ? null : Types.Collation.Find(key.Collation))?.Oid ?? CollationRows.OidOf(column))))
         .SetArray("indclass", index.Keys.Zip(ColumnsOf(table, index), (key, column) => (long)OperatorClasses.Of(column.Type, key.OperatorClass)))
         .SetArray("indoption", index.Keys.Select(key => (key.Descending ? 1L : 0L) + (key.NullsFirst ? 2L : 0L)))
         .Set("indexprs", index.Keys.Any(key => key.Text is not null) ? scan.Catalog.Shown(string.Join(", ", index.Keys.Select(key => key.Text).OfType<string>())) : null)

@@ -80,7 +80,7 @@ internal static class InformationSchemaRows
             .Set("generation_expression", scan.Printed(column.GeneratedText, relation))
             .Yes("is_updatable", isWritable);
         UserTypeInformation.SetType(scan, row, column);
-        SetSizes(row, column);
+        SetSizes(row.SetCollation(scan, column.Collation), column);
         if (column.Identity != IdentityKind.None)
         {
             SetIdentity(scan, row, relation, column, number);

@@ -84,7 +84,7 @@ internal static partial class ObjectReference
         "regrole" => ((names as ISystemAccess)?.Roles ?? []).Select(role => (CatalogOids.Role(role.Id), role.Name)),
         "regconfig" => SearchConfiguration.All.Select(configuration => (configuration.Oid, configuration.Name)),
         "regdictionary" => SearchDictionary.All.Select(dictionary => (dictionary.Oid, dictionary.Name)),
-        "regcollation" => TypeRows.CollationNames,
+        "regcollation" => CollationRows.All(CatalogOf(names)).Select(collation => (collation.Oid, collation.Name)),
         _ => TypeRows.Names(CatalogOf(names)).Concat(InternalTypes),
     };
 
@@ -120,7 +120,7 @@ internal static partial class ObjectReference
     {
         if (RegCodec.IsOperator(type))
         {
-            return Operators.Value.Where(sign => isMeant(sign.Oid, sign.Name));
+            return Operators.Value.Concat(UsersOperators(CatalogOf(names))).Where(sign => isMeant(sign.Oid, sign.Name));
         }
 
         IEnumerable<Signature> procedures = (CatalogOf(names)?.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
@@ -129,6 +129,11 @@ internal static partial class ObjectReference
             .Select(function => new Signature(function.Oid, function.Name, [.. function.InputOids], catalog.SchemaName(function.SchemaOid), catalog.IsVisible(function)));
         return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures).Concat(stored);
     }
+
+    private static IEnumerable<Signature> UsersOperators(CatalogSnapshot? catalog) =>
+        from one in catalog?.StoredNotations.OfType<StoredOperator>() ?? []
+        select new Signature(
+            one.Oid, one.Name, [.. one.InputOids.Prepend(0u).TakeLast(2)], catalog!.SchemaName(one.SchemaOid), catalog.IsVisible(one));
 
     private static Signature SignatureOf(FunctionDef function) => new(
         function.Oid,
@@ -169,7 +174,8 @@ internal static partial class ObjectReference
             return null;
         }
 
-        string name = RegCodec.IsOperator(type) ? found.Name : found.IsVisible ? Identifiers.Quote(found.Name) : Identifiers.Qualify(found.Schema, found.Name);
+        string name = (found.IsVisible ? "" : Identifiers.Quote(found.Schema) + ".")
+            + (RegCodec.IsOperator(type) ? found.Name : Identifiers.Quote(found.Name));
         return HasArguments(type) ? $"{name}({string.Join(',', found.Arguments.Select(argument => TypeName(argument, names) ?? "NONE"))})"
             : found.IsVisible && Signatures(type, (_, other) => other == found.Name, names).Count(other => other.IsVisible) > 1 ? $"{found.Schema}.{name}"
             : name;

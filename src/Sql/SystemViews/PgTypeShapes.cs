@@ -18,18 +18,28 @@ internal static class PgTypeShapes
         26 oid 4 t b N t 0 1028 1798 1799 2418 2419 0 0 0 i p 0
         27 tid 6 f b U f 0 1010 48 49 2438 2439 0 0 0 s p 0
         28 xid 4 t b U f 0 1011 50 51 2440 2441 0 0 0 i p 0
+        29 cid 4 t b U f 0 1012 52 53 2442 2443 0 0 0 i p 0
         30 oidvector -1 f b A f 26 1013 54 55 2420 2421 0 0 6179 i p 0
         114 json -1 f b U f 0 199 321 322 323 324 0 0 0 i x 0
         142 xml -1 f b U f 0 143 2893 2894 2898 2899 0 0 0 i x 0
         143 _xml -1 f b A f 142 0 750 751 2400 2401 0 0 6179 i x 0
         194 pg_node_tree -1 f b Z f 0 0 195 196 197 198 0 0 0 i x 100
         199 _json -1 f b A f 114 0 750 751 2400 2401 0 0 6179 i x 0
+        271 _xid8 -1 f b A f 5069 0 750 751 2400 2401 0 0 6179 d x 0
         600 point 16 f b G f 701 1017 117 118 2428 2429 0 0 6180 d p 0
+        601 lseg 32 f b G f 600 1018 119 120 2480 2481 0 0 6180 d p 0
+        602 path -1 f b G f 0 1019 121 122 2482 2483 0 0 0 d x 0
+        603 box 32 f b G f 600 1020 123 124 2484 2485 0 0 6180 d p 0
+        604 polygon -1 f b G f 0 1027 347 348 2486 2487 0 0 0 d x 0
+        628 line 24 f b G f 701 629 1490 1491 2488 2489 0 0 6180 d p 0
+        629 _line -1 f b A f 628 0 750 751 2400 2401 0 0 6179 d x 0
         650 cidr -1 f b I f 0 651 1267 1427 2498 2499 0 0 0 i m 0
         651 _cidr -1 f b A f 650 0 750 751 2400 2401 0 0 6179 i x 0
         700 float4 4 t b N f 0 1021 200 201 2424 2425 0 0 0 i p 0
         701 float8 8 t b N t 0 1022 214 215 2426 2427 0 0 0 d p 0
         705 unknown -2 f p X f 0 0 109 110 2416 2417 0 0 0 c p 0
+        718 circle 24 f b G f 0 719 1450 1451 2490 2491 0 0 0 d p 0
+        719 _circle -1 f b A f 718 0 750 751 2400 2401 0 0 6179 d x 0
         774 macaddr8 8 f b U f 0 775 4110 4111 3446 3447 0 0 0 i p 0
         775 _macaddr8 -1 f b A f 774 0 750 751 2400 2401 0 0 6179 i x 0
         790 money 8 t b N f 0 791 886 887 2492 2493 0 0 0 d p 0
@@ -47,13 +57,18 @@ internal static class PgTypeShapes
         1009 _text -1 f b A f 25 0 750 751 2400 2401 0 0 6179 i x 100
         1010 _tid -1 f b A f 27 0 750 751 2400 2401 0 0 6179 i x 0
         1011 _xid -1 f b A f 28 0 750 751 2400 2401 0 0 6179 i x 0
+        1012 _cid -1 f b A f 29 0 750 751 2400 2401 0 0 6179 i x 0
         1013 _oidvector -1 f b A f 30 0 750 751 2400 2401 0 0 6179 i x 0
         1014 _bpchar -1 f b A f 1042 0 750 751 2400 2401 2913 2914 6179 i x 100
         1015 _varchar -1 f b A f 1043 0 750 751 2400 2401 2915 2916 6179 i x 100
         1016 _int8 -1 f b A f 20 0 750 751 2400 2401 0 0 6179 d x 0
         1017 _point -1 f b A f 600 0 750 751 2400 2401 0 0 6179 d x 0
+        1018 _lseg -1 f b A f 601 0 750 751 2400 2401 0 0 6179 d x 0
+        1019 _path -1 f b A f 602 0 750 751 2400 2401 0 0 6179 d x 0
+        1020 _box -1 f b A f 603 0 750 751 2400 2401 0 0 6179 d x 0
         1021 _float4 -1 f b A f 700 0 750 751 2400 2401 0 0 6179 i x 0
         1022 _float8 -1 f b A f 701 0 750 751 2400 2401 0 0 6179 d x 0
+        1027 _polygon -1 f b A f 604 0 750 751 2400 2401 0 0 6179 d x 0
         1028 _oid -1 f b A f 26 0 750 751 2400 2401 0 0 6179 i x 0
         1033 aclitem 12 f b U f 0 1034 1031 1032 0 0 0 0 0 i p 0
         1034 _aclitem -1 f b A f 1033 0 750 751 2400 2401 0 0 6179 i x 0
@@ -99,10 +114,13 @@ internal static class PgTypeShapes
         2283 anyelement 4 t p P f 0 0 2312 2313 0 0 0 0 0 i p 0
         2287 _record -1 f p P f 2249 0 750 751 2400 2401 0 0 6179 d x 0
         2776 anynonarray 4 t p P f 0 0 2777 2778 0 0 0 0 0 i p 0
+        2949 _txid_snapshot -1 f b A f 2970 0 750 751 2400 2401 0 0 6179 d x 0
         2950 uuid 16 f b U f 0 2951 2952 2953 2961 2962 0 0 0 c p 0
         2951 _uuid -1 f b A f 2950 0 750 751 2400 2401 0 0 6179 i x 0
+        2970 txid_snapshot -1 f b U f 0 2949 2939 2940 2941 2942 0 0 0 d x 0
         3220 pg_lsn 8 t b U f 0 3221 3229 3230 3238 3239 0 0 0 d p 0
         3221 _pg_lsn -1 f b A f 3220 0 750 751 2400 2401 0 0 6179 d x 0
+        3500 anyenum 4 t p P f 0 0 3504 3505 0 0 0 0 0 i p 0
         3614 tsvector -1 f b U f 0 3643 3610 3611 3639 3638 0 0 0 i x 0
         3615 tsquery -1 f b U f 0 3645 3612 3613 3641 3640 0 0 0 i p 0
         3643 _tsvector -1 f b A f 3614 0 750 751 2400 2401 0 0 6179 i x 0
@@ -113,6 +131,7 @@ internal static class PgTypeShapes
         3770 _regdictionary -1 f b A f 3769 0 750 751 2400 2401 0 0 6179 i x 0
         3802 jsonb -1 f b U f 0 3807 3806 3804 3805 3803 0 0 6098 i x 0
         3807 _jsonb -1 f b A f 3802 0 750 751 2400 2401 0 0 6179 i x 0
+        3831 anyrange -1 f p P f 0 0 3832 3833 0 0 0 0 0 d x 0
         3904 int4range -1 f r R f 0 3905 3834 3835 3836 3837 0 0 0 i x 0
         3905 _int4range -1 f b A f 3904 0 750 751 2400 2401 0 0 6179 i x 0
         3906 numrange -1 f r R f 0 3907 3834 3835 3836 3837 0 0 0 i x 0
@@ -139,8 +158,15 @@ internal static class PgTypeShapes
         4534 tstzmultirange -1 f m R f 0 6153 4231 4232 4233 4234 0 0 0 d x 0
         4535 datemultirange -1 f m R f 0 6155 4231 4232 4233 4234 0 0 0 i x 0
         4536 int8multirange -1 f m R f 0 6157 4231 4232 4233 4234 0 0 0 d x 0
+        4537 anymultirange -1 f p P f 0 0 4229 4230 0 0 0 0 0 d x 0
+        4538 anycompatiblemultirange -1 f p P f 0 0 4226 4227 0 0 0 0 0 d x 0
+        5038 pg_snapshot -1 f b U f 0 5039 5055 5056 5057 5058 0 0 0 d x 0
+        5039 _pg_snapshot -1 f b A f 5038 0 750 751 2400 2401 0 0 6179 d x 0
+        5069 xid8 8 t b U f 0 271 5070 5081 5082 5083 0 0 0 d p 0
         5077 anycompatible 4 t p P f 0 0 5086 5087 0 0 0 0 0 i p 0
         5078 anycompatiblearray -1 f p P f 0 0 5088 5089 5090 5091 0 0 0 d x 0
+        5079 anycompatiblenonarray 4 t p P f 0 0 5092 5093 0 0 0 0 0 i p 0
+        5080 anycompatiblerange -1 f p P f 0 0 5094 5095 0 0 0 0 0 d x 0
         6150 _int4multirange -1 f b A f 4451 0 750 751 2400 2401 0 0 6179 i x 0
         6151 _nummultirange -1 f b A f 4532 0 750 751 2400 2401 0 0 6179 i x 0
         6152 _tsmultirange -1 f b A f 4533 0 750 751 2400 2401 0 0 6179 d x 0
@@ -179,12 +205,20 @@ internal static class PgTypeShapes
         49 tidout 2275 27
         50 xidin 28 2275
         51 xidout 2275 28
+        52 cidin 29 2275
+        53 cidout 2275 29
         54 oidvectorin 30 2275
         55 oidvectorout 2275 30
         109 unknownin 705 2275
         110 unknownout 2275 705
         117 point_in 600 2275
         118 point_out 2275 600
+        119 lseg_in 601 2275
+        120 lseg_out 2275 601
+        121 path_in 602 2275
+        122 path_out 2275 602
+        123 box_in 603 2275
+        124 box_out 2275 603
         195 pg_node_tree_in 194 2275
         196 pg_node_tree_out 2275 194
         197 pg_node_tree_recv 194 2281
@@ -197,6 +231,8 @@ internal static class PgTypeShapes
         322 json_out 2275 114
         323 json_recv 114 2281
         324 json_send 17 114
+        347 poly_in 604 2275
+        348 poly_out 2275 604
         436 macaddr_in 829 2275
         437 macaddr_out 2275 829
         460 int8in 20 2275
@@ -231,6 +267,10 @@ internal static class PgTypeShapes
         1350 timetz_in 1266 2275 26 23
         1351 timetz_out 2275 1266
         1427 cidr_out 2275 650
+        1450 circle_in 718 2275
+        1451 circle_out 2275 718
+        1490 line_in 628 2275
+        1491 line_out 2275 628
         1564 bit_in 1560 2275 26 23
         1565 bit_out 2275 1560
         1579 varbit_in 1562 2275 26 23
@@ -303,6 +343,8 @@ internal static class PgTypeShapes
         2439 tidsend 17 27
         2440 xidrecv 28 2281
         2441 xidsend 17 28
+        2442 cidrecv 29 2281
+        2443 cidsend 17 29
         2444 regprocrecv 24 2281
         2445 regprocsend 17 24
         2446 regprocedurerecv 2202 2281
@@ -333,6 +375,18 @@ internal static class PgTypeShapes
         2477 timestamptz_send 17 1184
         2478 interval_recv 1186 2281 26 23
         2479 interval_send 17 1186
+        2480 lseg_recv 601 2281
+        2481 lseg_send 17 601
+        2482 path_recv 602 2281
+        2483 path_send 17 602
+        2484 box_recv 603 2281
+        2485 box_send 17 603
+        2486 poly_recv 604 2281
+        2487 poly_send 17 604
+        2488 line_recv 628 2281
+        2489 line_send 17 628
+        2490 circle_recv 718 2281
+        2491 circle_send 17 718
         2492 cash_recv 790 2281
         2493 cash_send 17 790
         2494 macaddr_recv 829 2281
@@ -351,12 +405,18 @@ internal static class PgTypeShapes
         2894 xml_out 2275 142
         2898 xml_recv 142 2281
         2899 xml_send 17 142
+        2939 txid_snapshot_in 2970 2275
+        2940 txid_snapshot_out 2275 2970
+        2941 txid_snapshot_recv 2970 2281
+        2942 txid_snapshot_send 17 2970
         3229 pg_lsn_in 3220 2275
         3230 pg_lsn_out 2275 3220
         3238 pg_lsn_recv 3220 2281
         3239 pg_lsn_send 17 3220
         3446 macaddr8_recv 774 2281
         3447 macaddr8_send 17 774
+        3504 anyenum_in 3500 2275
+        3505 anyenum_out 2275 3500
         3506 enum_in 3500 2275 26
         3507 enum_out 2275 3500
         3532 enum_recv 3500 2281 26
@@ -407,6 +467,8 @@ internal static class PgTypeShapes
         3804 jsonb_out 2275 3802
         3805 jsonb_recv 3802 2281
         3806 jsonb_in 3802 2275
+        3832 anyrange_in 3831 2275 26 23
+        3833 anyrange_out 2275 3831
         3834 range_in 3831 2275 26 23
         3835 range_out 2275 3831
         3836 range_recv 3831 2281 26 23
@@ -429,16 +491,32 @@ internal static class PgTypeShapes
         4194 regcollationout 2275 4191
         4196 regcollationrecv 4191 2281
         4197 regcollationsend 17 4191
+        4226 anycompatiblemultirange_in 4538 2275 26 23
+        4227 anycompatiblemultirange_out 2275 4538
+        4229 anymultirange_in 4537 2275 26 23
+        4230 anymultirange_out 2275 4537
         4231 multirange_in 4537 2275 26 23
         4232 multirange_out 2275 4537
         4233 multirange_recv 4537 2281 26 23
         4234 multirange_send 17 4537
+        5055 pg_snapshot_in 5038 2275
+        5056 pg_snapshot_out 2275 5038
+        5057 pg_snapshot_recv 5038 2281
+        5058 pg_snapshot_send 17 5038
+        5070 xid8in 5069 2275
+        5081 xid8out 2275 5069
+        5082 xid8recv 5069 2281
+        5083 xid8send 17 5069
         5086 anycompatible_in 5077 2275
         5087 anycompatible_out 2275 5077
         5088 anycompatiblearray_in 5078 2275
         5089 anycompatiblearray_out 2275 5078
         5090 anycompatiblearray_recv 5078 2281
         5091 anycompatiblearray_send 17 5078
+        5092 anycompatiblenonarray_in 5079 2275
+        5093 anycompatiblenonarray_out 2275 5079
+        5094 anycompatiblerange_in 5080 2275 26 23
+        5095 anycompatiblerange_out 2275 5080
         6098 jsonb_subscript_handler 2281 2281
         6179 array_subscript_handler 2281 2281
         6180 raw_array_subscript_handler 2281 2281

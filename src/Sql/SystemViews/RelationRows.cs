@@ -92,6 +92,8 @@ internal static class RelationRows
         .Set("relnamespace", SystemScan.NamespaceOf(table))
         .Set("relowner", CatalogOids.Role(table.Owner))
         .Set("relam", IndexMethods.Oid(index.Definition.Method))
+        .Set("reloptions", index.Options.Parameters is [] ? Datum.Null
+            : Datum.Array(DatumArray.Of(SqlType.Text, [.. index.Options.Parameters.Select(parameter => Datum.Text(parameter))])))
         .Set("relfilenode", index.Oid)
         .Set("relpages", 1)
         .Set("reltuples", (double)Math.Max(scan.RowsOf(table), 0))
@@ -156,7 +158,7 @@ internal static class RelationRows
             .Set("attgenerated", canHaveDefault && column.GeneratedText is not null ? "s" : "")
             .Set("attislocal", !isInherited)
             .Set("attinhcount", isInherited ? 1 : 0)
-            .Set("attcollation", SystemScan.CollationOf(column.Type))
+            .Set("attcollation", CollationRows.OidOf(column))
             .Set("attacl", scan.Session.Users is { HasColumnPrivileges: true } ? AccessLists.OfColumn(scan, scan.Catalog.FindRelation(relation), number) : Datum.Null)
             .Done();
     }

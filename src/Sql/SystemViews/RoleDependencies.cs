@@ -27,6 +27,7 @@ internal static class RoleDependencies
         [
             .. scan.Tables().Concat<Relation>(scan.Views()).Concat(scan.Sequences()).Select(relation => Of(Relations, relation.Oid, AccessObject.Of(relation))),
             .. catalog.StoredFunctions.Select(function => Of(Functions, function.Oid, function.AsObject)),
+            .. catalog.StoredNotations.OfType<StoredOperator>().Select(one => Of(NotationRows.Operators, one.Oid, one.AsObject)),
             .. catalog.Routines.Select(routine => Of(Functions, routine.Oid, AccessObject.Of(routine))),
             .. catalog.Schemas.Select(schema => Of(NamespaceRows.SchemaCatalog, schema.Oid, AccessObject.Of(schema))),
             .. catalog.Namespaces.Databases.Select(database => Of(NamespaceRows.DatabaseCatalog, database.Oid, AccessObject.Of(database))),

@@ -43,8 +43,12 @@ internal static class RoutineRows
         Add("pg_get_function_sqlbody", SqlType.Text, [SqlType.Oid_], (arguments, context) => TextOrNull(Find(arguments, context) is { HasStandardBody: true } function ? Definitions.OfBody(function, context) : null));
         Add("pg_get_function_arg_default", SqlType.Text, [SqlType.Oid_, SqlType.Int8], (arguments, context) =>
             TextOrNull(RoutineTexts.Default(context, Find(arguments, context)?.Parameters.ElementAtOrDefault((int)arguments[1].AsInt - 1))));
-        Add("pg_function_is_visible", SqlType.Bool, [SqlType.Oid_], (arguments, context) =>
-            Datum.Bool(Find(arguments, context) is not { } function || context.System().Catalog.IsVisible(function)));
+        foreach (string name in (string[])["pg_function_is_visible", "pg_operator_is_visible"])
+        {
+            Add(name, SqlType.Bool, [SqlType.Oid_], (arguments, context) =>
+                Datum.Bool(Find(arguments, context) is not { } function || context.System().Catalog.IsVisible(function)));
+        }
+
         Add("pg_trigger_depth", SqlType.Int4, [], (_, context) => Datum.Int(context.Feature<RoutineCalls>().TriggerDepth));
     }
 
@@ -97,6 +101,7 @@ internal static class RoutineRows
 
     public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog) =>
         catalog.StoredFunctions.Select(function => (OfFunctions, function.Oid, function.Comment))
+            .Concat(catalog.StoredNotations.Select(one => (NotationRows.ClassOf(one), one.Oid, one.Comment)))
             .Concat(catalog.Relations.OfType<TableDef>().Concat(ViewTriggers.Tables(catalog)).SelectMany(table => table.Triggers).Select(trigger => (OfTriggers, trigger.Oid, trigger.Comment)));
 
     private static StoredFunction? Find(ReadOnlySpan<Datum> arguments, EvaluationContext context) => context.System().Catalog.StoredRoutines.Find(arguments.Oid(0));

@@ -33,13 +33,14 @@ internal static class ServerRows
                 .Set("datname", name)
                 .Set("datdba", CatalogOids.Role(database.Owner))
                 .Set("encoding", Utf8)
-                .Set("datlocprovider", "c")
+                .Set("datlocprovider", database.Collation.HasIcuName ? "i" : "c")
+                .Set("daticulocale", database.Collation.HasIcuName ? database.Collation.Locale : null)
                 .Set("datallowconn", database.AllowsConnections)
                 .Set("datconnlimit", database.ConnectionLimit)
                 .Set("datacl", NamespaceRows.AccessList(scan, database))
                 .Set("dattablespace", 1663)
-                .Set("datcollate", "C")
-                .Set("datctype", "C")
+                .Set("datcollate", CollationRows.LibcNameOf(database.Collation))
+                .Set("datctype", CollationRows.LibcNameOf(database.Collation))
                 .Done();
         }
     }

@@ -62,6 +62,8 @@ public static class SystemCatalog
         InformationSchemaConstraints.AddTo(rows);
         UserTypeRows.AddTo(rows);
         RoutineRows.AddTo(rows);
+        NotationRows.AddTo(rows);
+        LargeObjectRows.AddTo(rows);
         TextDependencies.AddTo(rows);
         ExtensionRows.AddTo(rows);
         var relations = new List<VirtualTableDef>();

@@ -122,7 +122,7 @@ internal sealed class TableScript
             : column.GeneratedText is { } generated ? $" GENERATED ALWAYS AS ({generated}) STORED"
             : column.DefaultText is { } text ? $" DEFAULT {text}"
             : "";
-        return $"{Identifiers.Quote(column.Name)} {type}{(column.IsNullable ? "" : " NOT NULL")}{value}";
+        return $"{Identifiers.Quote(column.Name)} {type}{TypeScript.Collate(column.Collation)}{(column.IsNullable ? "" : " NOT NULL")}{value}";
     }
 
     private string Distribution()

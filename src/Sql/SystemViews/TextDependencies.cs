@@ -23,7 +23,7 @@ internal static class TextDependencies
             .Set("ev_enabled", "O")
             .Set("is_instead", true)
             .Set("ev_qual", "<>")
-            .Set("ev_action", scan.Catalog.Shown(view.Text))
+            .Set("ev_action", ViewTrees.Of(scan, view))
             .Done());
         UserTypeRows.Append(rows, "pg_depend", scan => OfViews(scan).Concat(OfTables(scan)).Concat(OfDomains(scan)).Concat(OfRowTypes(scan)));
     }
@@ -84,6 +84,8 @@ internal static class TextDependencies
     {
         (null or { IsSystem: true }, _) => [],
         ({ } schema, NameKind.Function) => texts.StoredFunctions.Where(function => function.SchemaOid == schema.Oid && function.Name == name.Name).Select(function => (Functions, function.Oid)),
+        ({ } schema, NameKind.Operator) =>
+            texts.StoredRoutines.Named(name.Kind, schema.Oid, name.Name).Select(one => (NotationRows.Operators, one.Oid)),
         ({ } schema, NameKind.Type) => texts.TypeIn(schema.Oid, name.Name) is { } type ? [(Types, type.Oid)] : [],
         ({ } schema, _) => texts.RelationIn(schema.Oid, name.Name) is { } relation ? [(Classes, relation.Oid)] : [],
     };

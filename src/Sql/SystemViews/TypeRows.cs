@@ -3,9 +3,11 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>pg_type, pg_proc, pg_cast, pg_collation, pg_am, pg_language.</summary>
+/// <summary>pg_type, pg_proc, pg_cast, pg_am, pg_language.</summary>
 internal static class TypeRows
 {
+    private const uint CollationOfC = 950;
+
     private const int FirstCast = 11000;
 
     private static readonly Dictionary<uint, string[]> BuiltIn = PgTypeShapes.Types
@@ -20,12 +22,12 @@ internal static class TypeRows
         rows["pg_type"] = Types;
         rows["pg_range"] = Ranges;
         rows["pg_proc"] = Functions;
-        rows["pg_collation"] = Collations;
         rows["pg_am"] = AccessMethods;
         rows["pg_language"] = Languages;
         rows["pg_cast"] = Casts;
         OperatorClasses.AddTo(rows);
         OperatorRows.AddTo(rows);
+        CollationRows.AddTo(rows);
     }
 
     /// <summary>Their oids are below those of users' objects, or pg_dump would write them. The functions of casts are not in pg_proc.</summary>
@@ -39,8 +41,6 @@ internal static class TypeRows
 
     /// <summary>Input, output, receive and send functions of the types: oid, name, result, arguments.</summary>
     public static IReadOnlyList<(uint Oid, string Name, uint Result, uint[] Arguments)> TypeFunctions => TypeFunctionList;
-
-    public static IReadOnlyList<(uint Oid, string Name)> CollationNames { get; } = [(100, "default"), (950, "C"), (951, "POSIX")];
 
     /// <summary>The types of pg_type: the built-in ones, and with a catalog those of its tables' and views' rows.</summary>
     public static IEnumerable<(uint Oid, string Name)> Names(CatalogSnapshot? catalog) => BuiltIn.Select(type => (type.Key, type.Value[1])).Concat(
@@ -90,7 +90,7 @@ internal static class TypeRows
             .Set("typcategory", fields[5])
             .Set("typispreferred", fields[6] == "t")
             .Set("typisdefined", true)
-            .Set("typdelim", ",")
+            .Set("typdelim", fields[1] is "box" or "_box" ? ";" : ",")
             .Set("typalign", fields[16])
             .Set("typstorage", fields[17])
             .Set("typcollation", long.Parse(fields[18]))
@@ -103,11 +103,15 @@ internal static class TypeRows
         return row.Done();
     }
 
-    private static IEnumerable<Datum[]> Ranges(SystemScan scan) => Sql.Types.RangeFamily.All.Select(family => scan.Row()
-        .Set("rngtypid", family.Range.Oid)
-        .Set("rngsubtype", family.Subtype.Oid)
-        .Set("rngmultitypid", family.Multirange.Oid)
-        .Done());
+    private static IEnumerable<Datum[]> Ranges(SystemScan scan) => Sql.Types.RangeFamily.All
+        .Concat(scan.Catalog.UserTypes.OfType<RangeType>().Select(range => range.Family))
+        .Select(family => scan.Row()
+            .Set("rngtypid", family.Range.Oid)
+            .Set("rngsubtype", family.Subtype.Oid)
+            .Set("rngmultitypid", family.Multirange.Oid)
+            .Set("rngcollation", family.Subtype.Category == 'S' ? CollationOfC : 0)
+            .Set("rngsubopc", OperatorClasses.Of(family.Subtype))
+            .Done());
 
     private static Datum[] RowArrayType(SystemScan scan, Relation relation, string name) => RowType(scan, relation)
         .Set("oid", CompositeType.RowArrayOid(relation.Oid))
@@ -192,24 +196,6 @@ internal static class TypeRows
         .SetArray("proargtypes", routine.Parameters.Select(type => (long)type.Oid))
         .Set("prosrc", routine.Body)
         .Done();
-
-    private static IEnumerable<Datum[]> Collations(SystemScan scan)
-    {
-        foreach ((uint oid, string name) in CollationNames)
-        {
-            yield return scan.Row()
-                .Set("oid", oid)
-                .Set("collname", name)
-                .Set("collnamespace", CatalogOids.PgCatalog)
-                .Set("collowner", CatalogOids.Role(1))
-                .Set("collprovider", oid == 100 ? "d" : "c")
-                .Set("collisdeterministic", true)
-                .Set("collencoding", -1)
-                .Set("collcollate", oid == 100 ? null : name)
-                .Set("collctype", oid == 100 ? null : name)
-                .Done();
-        }
-    }
 
     private static IEnumerable<Datum[]> AccessMethods(SystemScan scan)
     {

@@ -23,10 +23,14 @@ internal static class TypeScript
         return needed.Select(type => new[] { Datum.Text(type.QualifiedName), Datum.Text(Statement(catalog, type)) });
     });
 
+    /// <summary>The COLLATE clause of a column or a domain, after a space. Empty for the default.</summary>
+    public static string Collate(Types.Collation? collation) => collation is null ? "" : $" COLLATE {Identifiers.Quote(collation.Name)}";
+
     private static void Collect(CatalogSnapshot catalog, IEnumerable<SqlType> types, IEnumerable<string?> texts, HashSet<UserType> seen, List<UserType> needed)
     {
         IEnumerable<SqlType?> named = texts.OfType<string>().SelectMany(TextNames.In).Where(name => name.Kind == NameKind.Type).Select(name => catalog.FindUserType(name.Schema, name.Name));
-        foreach (UserType type in types.Concat(named.OfType<SqlType>()).Select(UserType.Of).OfType<UserType>().Where(seen.Add))
+        foreach (UserType type in types.Concat(named.OfType<SqlType>()).Select(one => UserType.Of(one)?.Whole)
+            .OfType<UserType>().Where(seen.Add))
         {
             StackGuard.Check();
             Collect(catalog, type.Parts, type.Row.Checks.Select(one => one.Check.Text).Append(type.Row.DefaultText), seen, needed);
@@ -40,8 +44,11 @@ internal static class TypeScript
         CompositeType composite =>
             $"CREATE TYPE {type.QualifiedName} AS ({string.Join(", ", composite.Fields.Select(field => $"{Identifiers.Quote(field.Name)} {TypeModifier.Format(catalog, field.DeclaredType.Oid, field.TypeModifier)}"))})",
         DomainType { Row: var row } domain =>
-            $"CREATE DOMAIN {type.QualifiedName} AS {TypeModifier.Format(catalog, domain.Over.Oid, row.Modifier)}{(row.DefaultText is null ? "" : $" DEFAULT ({row.DefaultText})")}{(row.IsNotNull ? " NOT NULL" : "")}"
+            $"CREATE DOMAIN {type.QualifiedName} AS {TypeModifier.Format(catalog, domain.Over.Oid, row.Modifier)}{Collate(row.Collation)}"
+            + $"{(row.DefaultText is null ? "" : $" DEFAULT ({row.DefaultText})")}{(row.IsNotNull ? " NOT NULL" : "")}"
             + string.Concat(row.Checks.Where(one => !one.Check.IsNotValid).Select(one => $" CONSTRAINT {Identifiers.Quote(one.Check.Name)} CHECK ({one.Check.Text})")),
+        RangeType range => $"CREATE TYPE {type.QualifiedName} AS RANGE (SUBTYPE = {catalog.Written(range.Family.Subtype)}, "
+            + $"MULTIRANGE_TYPE_NAME = {range.Multirange.QualifiedName})",
         _ => $"CREATE TYPE {type.QualifiedName} AS ENUM ({string.Join(", ", type.Row.Labels.Select(label => QuotingFunctions.Literal(label.Text)))})",
     };
 }

@@ -45,6 +45,7 @@ internal static class UserTypeInformation
             .Set("data_type", domain.Over.IsUserDefined || domain.Over.IsOfExtension ? "USER-DEFINED" : domain.Over.DisplayName)
             .Set("domain_default", UserTypeRows.DefaultOf(scan, domain))
             .Set("dtd_identifier", "1");
+        row.SetCollation(scan, domain.Row.Collation);
         InformationSchemaRows.SetSizes(row, new ColumnDef(domain.Name, domain.Over) { TypeModifier = domain.Row.Modifier });
         return row.Done();
     }

@@ -4,7 +4,7 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>What pg_catalog shows of enums, domains and composite types.</summary>
+/// <summary>What pg_catalog shows of enums, domains, ranges and composite types.</summary>
 internal static class UserTypeRows
 {
     private const uint TypeCatalog = 1247, ClassCatalog = 1259, ConstraintCatalog = 2606, NamespaceCatalog = 2615;
@@ -13,7 +13,8 @@ internal static class UserTypeRows
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["pg_enum"] = Labels;
-        Append(rows, "pg_type", scan => scan.Catalog.UserTypes.SelectMany(type => (Datum[][])[Type(scan, type), ArrayOver(scan, type)]));
+        Append(rows, "pg_type", scan => scan.Catalog.UserTypes.SelectMany(type => type.WithCompanions)
+            .SelectMany(type => (Datum[][])[Type(scan, type), ArrayOver(scan, type)]));
         Append(rows, "pg_class", Classes);
         Append(rows, "pg_attribute", Attributes);
         Append(rows, "pg_constraint", Constraints);
@@ -75,6 +76,7 @@ internal static class UserTypeRows
             EnumType => (true, "i", "p"),
             DomainType domain => TypeRows.Physical(domain.Over),
             CompositeType => (false, "d", "x"),
+            UserRange range => (false, TypeRows.Physical(range.Family.Subtype).Align == "d" ? "d" : "i", "x"),
             _ => (false, TypeRows.Physical(type.Element!).Align == "d" ? "d" : "i", "x"),
         };
     }
@@ -107,21 +109,29 @@ internal static class UserTypeRows
             .Set("typsend", functions.Send)
             .Set("typalign", align)
             .Set("typstorage", storage)
-            .Set("typcollation", SystemScan.CollationOf(DomainType.BaseOf(defined.Type)))
+            .Set("typcollation", defined.Row.Collation?.Oid ?? SystemScan.CollationOf(DomainType.BaseOf(defined.Type)))
             .Set("typtypmod", -1);
     }
+
+    private static (long In, long Out, long Receive, long Send) FunctionsOf(UserType type) => type switch
+    {
+        EnumType => (3506, 3507, 3532, 3533),
+        RangeType => (3834, 3835, 3836, 3837),
+        MultirangeType => (4231, 4232, 4233, 4234),
+        _ => (2290, 2291, 2402, 2403),
+    };
 
     private static Datum[] Type(SystemScan scan, UserType type)
     {
         if (type is not DomainType domain)
         {
-            return type is CompositeType composite
-                ? Plain(scan, type, type.Type, (2290, 2291, 2402, 2403)).Set("typrelid", composite.ClassOid).Done()
-                : Plain(scan, type, type.Type, (3506, 3507, 3532, 3533)).Done();
+            return Plain(scan, type, type.Type, FunctionsOf(type)).Set("typrelid", (type as CompositeType)?.ClassOid ?? 0).Done();
         }
 
         SqlType values = DomainType.BaseOf(domain.Type);
-        (long output, long send) = values.IsArray ? (751, 2401) : values.Definition is EnumType ? (3507, 3533) : values.IsUserDefined ? (2291, 2403) : TypeRows.OutputFunctions(values);
+        (long output, long send) = values.IsArray ? (751, 2401)
+            : UserType.Of(values) is { } over && FunctionsOf(over) is var functions ? (functions.Out, functions.Send)
+            : TypeRows.OutputFunctions(values);
         string? value = DefaultOf(scan, domain);
         return Plain(scan, type, type.Type, (2597, output, 2598, send))
             .Set("typnotnull", domain.Row.IsNotNull)
@@ -177,13 +187,17 @@ internal static class UserTypeRows
     /// <summary>pg_dump makes types before what uses them by these rows.</summary>
     private static IEnumerable<Datum[]> Dependencies(SystemScan scan)
     {
-        foreach (UserType type in scan.Catalog.UserTypes)
+        foreach (UserType type in scan.Catalog.UserTypes.SelectMany(type => type.WithCompanions))
         {
             yield return Depends(TypeCatalog, type.Type.Oid, 0, type.Row.SchemaOid, "n", NamespaceCatalog);
             yield return Depends(TypeCatalog, type.Type.ArrayOid, 0, type.Type.Oid, "i");
             if (type is DomainType { Over.IsUserDefined: true } domain)
             {
                 yield return Depends(TypeCatalog, type.Type.Oid, 0, domain.Over.Oid, "n");
+            }
+            else if (type is MultirangeType)
+            {
+                yield return Depends(TypeCatalog, type.Type.Oid, 0, type.Whole.Type.Oid, "i");
             }
             else if (type is CompositeType composite)
             {

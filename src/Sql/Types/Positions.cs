@@ -5,7 +5,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql.Types;
 
-/// <summary>A pg_lsn, a MAC address, or a tid with its block above the 16 bits of its offset.</summary>
+/// <summary>A pg_lsn, an xid8, a MAC address, or a tid with its block above the 16 bits of its offset.</summary>
 internal sealed class PositionValue(SqlType type, ulong number) : CustomValue
 {
     /// <summary>Of a tid without a <see cref="Key"/>: the key of the first row that it has matched.</summary>

@@ -10,6 +10,9 @@ namespace Picodata.Sql.Types;
 public sealed record RangeColumn(
     string Name, SqlType Type, int TypeModifier = -1, bool IsHidden = false, uint TableOid = 0, short ColumnNumber = 0)
 {
+    /// <inheritdoc cref="ResultColumn.Collation"/>
+    internal Collation? Collation { get; init; }
+
     /// <inheritdoc cref="ResultColumn.IsUnnamed"/>
     internal bool IsUnnamed { get; init; }
 }

@@ -17,6 +17,9 @@ public sealed record ResultColumn(string Name, SqlType Type, int TypeModifier = 
     public static DbException TypeChanged() =>
         new(SqlStates.FeatureNotSupported, "cached plan must not change result type") { Routine = "RevalidateCachedQuery" };
 
+    /// <summary>Null for the database's default.</summary>
+    internal Collation? Collation { get; init; }
+
     /// <summary>An expression without an alias, which Picodata calls <c>col_N</c>.</summary>
     internal bool IsUnnamed { get; init; }
 }

@@ -297,6 +297,9 @@ internal static class DefinitionReader
                 case "is_nullable":
                     part = part with { IsNullable = reader.ReadBoolean() };
                     break;
+                case "icu_locale":
+                    part = part with { Locale = reader.ReadString() };
+                    break;
                 case "exclude_null":
                     part = part with { ExcludesNull = reader.ReadBoolean() };
                     break;

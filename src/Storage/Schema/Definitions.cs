@@ -24,6 +24,9 @@ public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false,
 {
     /// <summary>Tarantool's <c>exclude_null</c>: a key with NULL here is never a duplicate. Our trees hold such rows all the same.</summary>
     public bool ExcludesNull { get; init; }
+
+    /// <summary>The language tag of its <see cref="Collator"/>; null for the order of code points. Tarantool ignores it.</summary>
+    public string? Locale { get; init; }
 }
 
 /// <summary>An index as <c>_index</c> has it. Index 0 is the primary key and always unique.</summary>

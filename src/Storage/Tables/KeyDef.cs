@@ -27,7 +27,7 @@ internal unsafe struct Probe
 /// Hint: 8 bytes of the first part whose order never contradicts the key's: hint(a) &lt; hint(b) implies a &lt; b.
 /// K1 NULL is 0, before DESC turns the hint over. K2 Hints of single integers are exact (equal hints: equal
 /// values) except 0, 1 and the two largest values, which stand for NULL and the ends of the range.
-/// Limit: collations of ICU compare by code points (without case for strengths primary and secondary).
+/// Limit: Tarantool's collations compare by code points (without case for strengths primary and secondary).
 /// </summary>
 internal sealed unsafe class KeyDef
 {
@@ -87,6 +87,7 @@ internal sealed unsafe class KeyDef
         var parts = index.Parts.Select(part => new Part(part, index.Id != 0 && IsNullable(space, part))
         {
             Missing = space.Format.ElementAtOrDefault(part.Field)?.Missing,
+            Collator = index.Id != 0 && part is { Locale: { } locale, Type: FieldType.String } ? Collator.Find(locale) : null,
         }).ToList();
         bool canRepeat = !index.IsUnique || parts.Any(part => part.IsNullable);
         if (index.Id != 0 && canRepeat)
@@ -352,7 +353,9 @@ internal sealed unsafe class KeyDef
             order = part.Kind switch
             {
                 PartKind.Integer => ScalarOrder.CompareIntegers(a, b),
-                PartKind.String when ScalarOrder.Class(a) == 3 && ScalarOrder.Class(b) == 3 => ScalarOrder.CompareStrings(a, b, part.IgnoreCase),
+                PartKind.String when ScalarOrder.Class(a) == 3 && ScalarOrder.Class(b) == 3 => part.Collator is { } collator
+                    ? collator.Compare(RawTuple.ReadBytes(a), RawTuple.ReadBytes(b))
+                    : ScalarOrder.CompareStrings(a, b, part.IgnoreCase),
                 _ => ScalarOrder.Compare(a, b, part.IgnoreCase),
             };
         }
@@ -398,6 +401,7 @@ internal sealed unsafe class KeyDef
         {
             1 => *value,
             2 => ScalarOrder.OrderedBits(ScalarOrder.ToDouble(value)),
+            3 when part.Collator is { } collator => collator.Prefix(RawTuple.ReadBytes(value)),
             3 => part.IgnoreCase ? 1 : Prefix(RawTuple.ReadBytes(value)),
             4 => Prefix(RawTuple.ReadBytes(value)),
             5 => Prefix(RawTuple.ReadExtension(value, out _)),
@@ -534,8 +538,10 @@ internal sealed unsafe class KeyDef
 
         public MissingValue? Missing { get; init; }
 
+        public Collator? Collator { get; init; }
+
         public bool Equals(Part other) => Field == other.Field && Type == other.Type && IsNullable == other.IsNullable
-            && Equals(Missing, other.Missing)
+            && Equals(Missing, other.Missing) && Collator == other.Collator
             && ExcludesNull == other.ExcludesNull && Descending == other.Descending && Collation == other.Collation && Path?.Text == other.Path?.Text;
 
         public override bool Equals(object? other) => other is Part part && Equals(part);

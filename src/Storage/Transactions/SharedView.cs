@@ -36,6 +36,8 @@ public sealed class SharedView : IDisposable
         View = engine.RentView();
     }
 
+    internal SharedView(Engine engine, ReadView same) => (this.engine, View) = (engine, engine.RentView(same));
+
     /// <summary>The LSN of the log at the view. It is known only with <see cref="ViewUses.Image"/>.</summary>
     public long? Lsn => Log?.Lsn;
 

@@ -84,7 +84,6 @@ begin;
 create aggregate ag_other(order by int) (sfunc = int4pl, stype = int);
 rollback;
 begin;
--- differs: not-supported
 create aggregate ag_other (basetype = int, sfunc = int4pl, stype = int);
 rollback;
 

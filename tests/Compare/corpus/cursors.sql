@@ -65,3 +65,17 @@ create function cu_second() returns text language plpgsql as $$ declare c refcur
 select cu_second();
 drop function cu_second;
 deallocate cu_numbers;
+
+-- A volatile column is computed when its row is fetched, and an error comes with its row.
+create sequence cu_numbers;
+begin;
+declare cu_lazy cursor for select n, nextval('cu_numbers') from generate_series(1, 5) n;
+select nextval('cu_numbers');
+fetch 2 from cu_lazy;
+select nextval('cu_numbers');
+fetch all from cu_lazy;
+declare cu_failing cursor for select 6 / (3 - n) from generate_series(1, 5) n;
+fetch 2 from cu_failing;
+fetch 1 from cu_failing;
+rollback;
+drop sequence cu_numbers;

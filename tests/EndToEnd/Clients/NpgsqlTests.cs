@@ -30,6 +30,12 @@ public sealed class NpgsqlTests(SharedInstance shared) : IClassFixture<SharedIns
         { "timestamp", new DateTime(2024, 2, 29, 12, 34, 56, 789) },
         { "timestamptz", new DateTime(2024, 2, 29, 12, 34, 56, 789, DateTimeKind.Utc) },
         { "interval", TimeSpan.FromMilliseconds(123456789) },
+        { "box", new NpgsqlBox(3, 4, 1, 2) },
+        { "circle", new NpgsqlCircle(1, 2, 0.5) },
+        { "line", new NpgsqlLine(1, 2, 3) },
+        { "lseg", new NpgsqlLSeg(1, 2, 3, 4) },
+        { "path", new NpgsqlPath([new NpgsqlPoint(1, 2), new NpgsqlPoint(3, 4)], open: true) },
+        { "polygon", new NpgsqlPolygon(new NpgsqlPoint(1, 2), new NpgsqlPoint(3, 4)) },
         { "int8[]", new long[] { 1, -2, 3 } },
         { "text[]", new[] { "a", "b,c", "{}" } },
     };

@@ -16,6 +16,7 @@ public sealed class SqlStateTests
     /// <summary>States that take more than a statement: the test file that provokes them, below <c>tests</c>.</summary>
     private static readonly Dictionary<string, string> Elsewhere = new()
     {
+        [SqlStates.SnapshotTooOld] = "Unit/Sql/Session/SnapshotTests.cs",
         [SqlStates.ProtocolViolation] = "Unit/PgWire/ExtendedQueryTests.cs",
         [SqlStates.IdleInTransactionSessionTimeout] = "Unit/PgWire/LifetimeTests.cs",
         [SqlStates.InvalidPassword] = "Unit/PgWire/AuthenticationTests.cs",

@@ -9,10 +9,10 @@ namespace Picodata.Unit.Reference;
 /// <summary>The reference says what the product does today. <c>dotnet dev.cs golden --rewrite</c> writes it anew.</summary>
 public sealed class GoldenReferenceTests
 {
-    /// <summary>The first three need a running instance, and are in the page's head. The others are no statements for users.</summary>
+    /// <summary>The first four need a running instance or a second session. The others are no statements for users.</summary>
     private static readonly Type[] WithoutExample =
     [
-        typeof(BackupStatement), typeof(BackupDatabaseStatement), typeof(RestoreDatabaseStatement),
+        typeof(BackupStatement), typeof(BackupDatabaseStatement), typeof(RestoreDatabaseStatement), typeof(SetSnapshotStatement),
         typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement),
     ];
 

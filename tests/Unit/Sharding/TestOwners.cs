@@ -200,6 +200,12 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel) => CallAsync("statement", () => branch.OpenImageAsync(cut, cancel));
 
+    public async ValueTask ExportViewAsync(long cut) => await CallAsync("cut", async () =>
+    {
+        await branch.ExportViewAsync(cut);
+        return true;
+    });
+
     public ValueTask<CutPosition> ConfirmCutAsync() => CallAsync("cut", branch.ConfirmCutAsync);
 
     public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) => CallAsync("part", () => branch.MakePartAsync(order, stop));

@@ -98,7 +98,7 @@ public sealed class SystemViewTests
     public void Types_carry_postgres_numbers()
     {
         Dictionary<long, Dictionary<string, Datum>> types = Rows("pg_type").ToDictionary(row => row["oid"].AsInt);
-        foreach (SqlType type in SqlType.All)
+        foreach (SqlType type in SqlType.All.Where(type => (type.Element ?? type) != SqlType.Collated))
         {
             Assert.Equal(type.Name, types[type.Oid]["typname"].AsText);
             Assert.Equal(type.Length, types[type.Oid]["typlen"].AsInt);

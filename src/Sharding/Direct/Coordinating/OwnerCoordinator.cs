@@ -77,7 +77,7 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
 #if PLANTED_BUGS
         PlantedBugs.ReadsOwnRowsOutsideCut ||
 #endif
-        (reign.Cuts.TryGetValue(moment.Cut, out PlaceCut? cut)
+        (reign.Cuts.Find(moment.Cut) is { } cut
             && await cut.TryUseAsync(scope, local.RenewView, cancel).ConfigureAwait(false));
 
     private DbException Refuse(HomeReason reason)

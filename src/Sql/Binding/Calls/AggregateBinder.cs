@@ -17,7 +17,8 @@ internal static class AggregateBinder
         IReadOnlyList<BoundSortKey> order = OrderByBinder.BindSortKeys(x.OrderBy, frame);
         BoundExpression? filter = x.Filter is null ? null : ExpressionBinder.BindCondition(x.Filter, frame, "FILTER");
         frame.Context.RefuseOutsideOfViews(
-            x.IsDistinct && order.Any(key => !arguments.Any(argument => Conditions.Bare(argument).Equals(Conditions.Bare(key.Expression)))),
+            x.IsDistinct && order.Select(key => Conditions.Bare(Collations.Inside(key.Expression).Value))
+                .Any(key => !arguments.Any(argument => Conditions.Bare(argument).Equals(key))),
             SqlStates.InvalidColumnReference, "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
             x.Position);
         if (x.IsDistinct && arguments.Length > 0 && !OperatorTable.IsOrdered(arguments[0].Type))
@@ -25,6 +26,13 @@ internal static class AggregateBinder
             throw Error(
                 SqlStates.UndefinedFunction, $"could not identify an equality operator for type {TypeNames.Display(arguments[0].Type)}",
                 x.Position);
+        }
+
+        // DISTINCT alone sorts the values that an aggregate collects.
+        if (x.IsDistinct && order.Count == 0 && function.Name.EndsWith("_agg", StringComparison.Ordinal)
+            && Collations.ForOrder(frame.Context, [arguments[0]], x.Position) is [var sorted] && sorted.Type == SqlType.Collated)
+        {
+            order = [new BoundSortKey(sorted, Descending: false, NullsFirst: false)];
         }
 
         return Place(new BoundAggregate(function, arguments, x.IsDistinct, order, filter, function.ResultType), frame, x.Position);
@@ -44,8 +52,9 @@ internal static class AggregateBinder
 
         for (int i = 0; i < values.Length; i++)
         {
-            BoundExpression[] pair = [order[i].Expression, values[i]];
+            BoundExpression[] pair = [Collations.Inside(order[i].Expression).Value, values[i]];
             pair = Coercion.AllTo(frame.Context, pair, Coercion.CommonType(pair, "WITHIN GROUP", x.Position), x.Position);
+            pair = Collations.ForOrder(frame.Context, pair, x.Position);
             (order[i], values[i]) = (order[i] with { Expression = pair[0] }, pair[1]);
         }
 

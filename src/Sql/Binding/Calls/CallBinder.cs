@@ -16,6 +16,11 @@ internal static class CallBinder
             throw Error(SqlStates.InvalidSchemaName, $"schema \"{schema}\" does not exist", x.Position);
         }
 
+        if (x.ArgumentNames is null && x.Arguments.Any(frame.Context.Parameters.IsVoid))
+        {
+            x = x with { Arguments = [.. x.Arguments.Where(argument => !frame.Context.Parameters.IsVoid(argument))] };
+        }
+
         if (frame.Context.Catalog.StoredRoutines.Has(name) && StoredCallBinder.TryBind(x, frame) is { } stored)
         {
             return stored;
@@ -50,6 +55,7 @@ internal static class CallBinder
     public static BoundExpression Make(BindingContext context, string name, BoundExpression[] arguments, int position)
     {
         ResolvedFunction function = AtPosition(() => context.Functions.Resolve(name, Array.ConvertAll(arguments, a => a.Type)), position);
+        NoteStatements(context, function);
         return ConstantFolding.FoldCall(
             context, new BoundCall(function, CoerceArguments(context, function, arguments, position), function.ResultType));
     }
@@ -126,6 +132,12 @@ internal static class CallBinder
         (BoundExpression[] arguments, string? nesting) = BindNestedArguments(x, frame, x.IsWithinGroup);
         SqlType[] types = Array.ConvertAll(arguments, a => a.Type);
         ResolvedFunction? function = context.Functions.TryResolve(name, types);
+        if (function?.ResultType.IsUserDefined != false && RangeConstructors.Find(x.Name, types, context.Catalog) is var (range, made))
+        {
+            context.TypeUses?.Names.Add(range.Type);
+            function = made;
+        }
+
         if (function is null && arguments.Length == 1 && !context.Functions.Exists(name) && CastBinder.CastByName(name) is { } type)
         {
             return Coercion.To(context, arguments[0], type, -1, CastContext.Explicit, x.Position);
@@ -137,8 +149,28 @@ internal static class CallBinder
             return typed;
         }
 
+        if (function is null
+            && StoredCastBinder.TryImplicit(context, arguments, tried => context.Functions.TryResolve(name, tried) is not null, x.Position))
+        {
+            types = Array.ConvertAll(arguments, a => a.Type);
+        }
+
         function ??= AtPosition(() => context.Functions.Resolve(name, types), x.Position);
-        return BindResolved(x, function, arguments, frame, nesting);
+        if (name is "min" or "max" && function.Kind == FunctionKind.Aggregate && function.ResultType.IsString)
+        {
+            arguments = Collations.ForOrder(context, CoerceArguments(context, function, arguments, x.Position), x.Position);
+        }
+
+        return function.Kind == FunctionKind.Aggregate && arguments is [.., { Type: var last }] && last == SqlType.Collated
+            ? BindOverCollated(x, arguments, frame, nesting)
+            : BindResolved(x, function, arguments, frame, nesting);
+    }
+
+    /// <summary>Binds an aggregate that returns some of the texts that it has ordered by a language.</summary>
+    private static BoundExpression BindOverCollated(FunctionCallExpr x, BoundExpression[] arguments, ExpressionFrame frame, string? nesting)
+    {
+        ResolvedFunction function = frame.Context.Functions.Resolve(x.Name.Name, Array.ConvertAll(arguments, a => a.Type));
+        return Collations.Unwrap(frame.Context, BindResolved(x, function, arguments, frame, nesting), SqlType.Text);
     }
 
     private static BoundExpression BindVariadic(FunctionCallExpr x, ExpressionFrame frame)
@@ -187,7 +219,17 @@ internal static class CallBinder
             throw Error(SqlStates.WrongObjectType, $"{function.Name} is not an aggregate function", x.Position);
         }
 
+        NoteStatements(context, function);
         return ConstantFolding.FoldArithmetic(context, new BoundCall(function, arguments, function.ResultType), x);
+    }
+
+    /// <summary>A plan must know that a function runs statements of its own.</summary>
+    private static void NoteStatements(BindingContext context, ResolvedFunction function)
+    {
+        if (function.Volatility == Volatility.Volatile && LargeObjectFunctions.All.Contains(function.Definition))
+        {
+            context.Uses.Called.Add(BuiltInRoutines.LargeObjects);
+        }
     }
 
     private static BoundExpression[] CoerceArguments(

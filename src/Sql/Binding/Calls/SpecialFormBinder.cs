@@ -16,7 +16,8 @@ internal static class SpecialFormBinder
                 return items.Length == 1 ? items[0] : new BoundCoalesce(items, type);
             case "greatest" or "least":
                 (items, type) = BindCommon(x, frame, name.ToUpperInvariant());
-                return new BoundGreatest(items, name == "least", type);
+                items = Collations.ForOrder(frame.Context, items, x.Position);
+                return Collations.Unwrap(frame.Context, new BoundGreatest(items, name == "least", items[0].Type), type);
             case "nullif" when x.Arguments.Count == 2:
                 return BindNullIf(x, frame);
             case "grouping" when x.Arguments.Count > 0:

@@ -42,18 +42,37 @@ internal static class StoredCallBinder
                 wrong ?? "trigger functions can only be called as triggers", x.Position);
         }
 
-        context.Uses.StoredCalls++;
-        if (!FunctionInlining.MayBeIndexed(context, called.Function)
-            && FunctionInlining.TryInline(context, called, arguments) is { } expression)
+        if (!called.Function.ReturnsSet)
         {
-            return expression;
+            return BindScalar(context, called, arguments, mayInline: !FunctionInlining.MayBeIndexed(context, called.Function));
         }
 
+        context.Uses.StoredCalls++;
         context.Uses.Called.Add(called.Function);
-        ResolvedFunction function = Definition(context, called, arguments);
-        return called.Function.ReturnsSet
-            ? CallBinder.MakeSet(function, arguments, frame, x.Position) with { Type = called.Result.Type }
-            : new BoundCall(function, arguments, called.Result.Type);
+        return CallBinder.MakeSet(Definition(context, called, arguments), arguments, frame, x.Position) with { Type = called.Result.Type };
+    }
+
+    /// <summary>Binds the call that a user's operator or cast stands for.</summary>
+    public static BoundExpression BindNotation(
+        BindingContext context, StoredNotation notation, BoundExpression[] given, int position, bool mayInline)
+    {
+        context.Uses.Notations.Add(notation);
+        if (notation.Function!.BuiltInName is { } name)
+        {
+            return CallBinder.Make(context, name, given, position);
+        }
+
+        StoredFunction function = context.Catalog.StoredRoutines.Find(notation.Function.Oid)!;
+        SqlType[] declared = [.. function.InputOids.Select(oid => StoredFunction.TypeOf(context.Catalog, oid))];
+        CalledFunction called = CalledFunction.Of(
+            function, context.Catalog, SupportCall.Substitution(declared, Array.ConvertAll(given, argument => argument.Type)));
+        BoundExpression[] arguments =
+        [
+            .. called.Parameters.Where((_, i) => function.Parameters[i].IsInput).Zip(given, (type, argument) => DomainChecks.Constrain(
+                context, Coercion.Apply(context, argument, CastTable.Get(argument.Type, type.Type, CastContext.Explicit), -1, default),
+                type.Declared)),
+        ];
+        return BindScalar(context, called, arguments, mayInline && !FunctionInlining.MayBeIndexed(context, notation));
     }
 
     /// <summary>Builds a call that returns the arguments as a record. Its definition identifies the procedure.</summary>
@@ -95,6 +114,18 @@ internal static class StoredCallBinder
             ? name
             : null;
 
+    private static BoundExpression BindScalar(BindingContext context, CalledFunction called, BoundExpression[] arguments, bool mayInline)
+    {
+        context.Uses.StoredCalls++;
+        if (mayInline && FunctionInlining.TryInline(context, called, arguments) is { } expression)
+        {
+            return expression;
+        }
+
+        context.Uses.Called.Add(called.Function);
+        return new BoundCall(Definition(context, called, arguments), arguments, called.Result.Type);
+    }
+
     /// <summary>
     /// Chooses the function, with one argument for each input. Returns null if a built-in function fits better. Raises 42883, 42725 or
     /// 42809.
@@ -105,6 +136,14 @@ internal static class StoredCallBinder
         SqlType[] types = Array.ConvertAll(given, argument => argument.Type);
         List<CallCandidate> candidates = CallCandidate.For(x, context.Catalog, context.Functions, isProcedure);
         Overloads.Verdict verdict = ChooseOverload(context, candidates, ref types, out ResolvedFunction? resolved);
+        FunctionDef[] definitions = verdict == Overloads.Verdict.None ? [.. candidates.Select(one => one.Definition)] : [];
+        if (definitions.Length > 0 && StoredCastBinder.TryImplicit(
+            context, given, tried => Overloads.Choose(definitions, tried, out _) == Overloads.Verdict.Found, x.Position))
+        {
+            types = Array.ConvertAll(given, argument => argument.Type);
+            verdict = Overloads.Choose(definitions, types, out resolved);
+        }
+
         CallCandidate? chosen = candidates.Find(one => ReferenceEquals(one.Definition, resolved?.Definition));
         if (chosen is { Function: null }
             || (verdict == Overloads.Verdict.None && !isProcedure && x.Name.Schema is null && context.Functions.Exists(x.Name.Name)))

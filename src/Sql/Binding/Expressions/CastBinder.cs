@@ -8,10 +8,18 @@ namespace Picodata.Sql;
 /// <summary>Binds written casts and the type names in them.</summary>
 internal static class CastBinder
 {
-    public static BoundExpression Bind(CastExpr x, ExpressionFrame frame) =>
-        CastTo(frame.Context, x.Type, frame.Place, x.Position, (type, modifier) => x.Operand is ArrayExpr array && type.IsArray
+    public static BoundExpression Bind(CastExpr x, ExpressionFrame frame)
+    {
+        if (x.Operand is ParameterExpr parameter && frame.Context.HasPostgresRules
+            && TypeNames.Declared(x.Type, frame.Context.Catalog).Type is var declared && UserType.Of(declared) is DomainType)
+        {
+            frame.Context.Parameters.DescribeAs(parameter, declared);
+        }
+
+        return CastTo(frame.Context, x.Type, frame.Place, x.Position, (type, modifier) => x.Operand is ArrayExpr array && type.IsArray
             ? ExpressionBinder.BindArray(array, frame, type, modifier)
             : ExpressionBinder.BindFor(type, x.Operand, frame));
+    }
 
     /// <summary>Builds a written cast.</summary>
     /// <param name="bind">Binds the operand, given the type and the modifier of the values.</param>
@@ -20,10 +28,14 @@ internal static class CastBinder
     {
         (SqlType declared, int modifier) = DeclaredType(context, name, place);
         SqlType type = DomainType.BaseOf(declared);
+        BoundExpression operand = bind(type, modifier);
+        if (PolymorphicTypes.IsPolymorphic(type) && operand.Type != SqlType.Unknown && PolymorphicTypes.Accepts(type, operand.Type))
+        {
+            return operand;
+        }
+
         return DomainChecks.Constrain(
-            context,
-            Coercion.To(context, Coercion.ForRangeCheck(bind(type, modifier), type), type, modifier, CastContext.Explicit, position),
-            declared);
+            context, Coercion.To(context, Coercion.ForRangeCheck(operand, type), type, modifier, CastContext.Explicit, position), declared);
     }
 
     /// <summary>Resolves a type name, possibly to a domain, and returns the modifier of its values.</summary>

@@ -157,6 +157,20 @@ internal static class Coercion
             ? new TypeContext { Names = new CatalogNames(catalog) }
             : context.Types;
 
+    /// <summary>Applies a built-in cast.</summary>
+    public static BoundExpression Apply(BindingContext context, BoundExpression e, Cast cast, int modifier, CastContext how)
+    {
+        if (cast.Apply is null && modifier < 0)
+        {
+            return e.Type == cast.Target ? e
+                : e is BoundConstant { Type.IsInteger: true } ? e with { Type = cast.Target }
+                : new BoundRelabel(e, cast.Target);
+        }
+
+        return ConstantFolding.FoldCast(
+            context, new BoundCast(e, cast.Target, CastTable.For(cast, modifier), modifier, how == CastContext.Explicit));
+    }
+
     private static BoundExpression Convert(
         BindingContext context, BoundExpression e, SqlType target, int modifier, CastContext how, int position, string? failure)
     {
@@ -171,6 +185,11 @@ internal static class Coercion
             return ConvertRow(context, written, composite, how, position);
         }
 
+        if (StoredCastBinder.TryBind(context, e, target, modifier, how, position) is { } own)
+        {
+            return own;
+        }
+
         Cast? cast = CastTable.Find(e.Type, target, how) ?? (how == CastContext.Explicit ? Vectors.CastOf(e, target) : null);
         if (cast is null)
         {
@@ -180,15 +199,7 @@ internal static class Coercion
                 : Error(SqlStates.DatatypeMismatch, failure, position, "You will need to rewrite or cast the expression.");
         }
 
-        if (cast.Apply is null && modifier < 0)
-        {
-            return e.Type == target ? e
-                : e is BoundConstant { Type.IsInteger: true } ? e with { Type = target }
-                : new BoundRelabel(e, target);
-        }
-
-        return ConstantFolding.FoldCast(
-            context, new BoundCast(e, target, CastTable.For(cast, modifier), modifier, how == CastContext.Explicit));
+        return Apply(context, e, cast, modifier, how);
     }
 
     /// <summary>Converts each field to the type of its attribute.</summary>
@@ -204,7 +215,7 @@ internal static class Coercion
         for (int i = 0; i < fields.Length; i++)
         {
             (BoundExpression given, ColumnDef field) = (row.Fields[i], target.Fields[i]);
-            fields[i] = CastTable.Find(given.Type, field.Type, how) is null
+            fields[i] = !StoredCastBinder.CanCast(context.Catalog, given.Type, field.Type, how)
                 ? throw target.CannotCast(given.Type, i, position)
                 : To(context, ForRangeCheck(given, field.Type), field.Type, field.TypeModifier, how, position);
         }
@@ -271,7 +282,7 @@ internal static class Coercion
             return modifier >= 0 ? Convert(context, typed, target, modifier, how, position, null) : typed;
         }
 
-        if (CastTable.Find(known, target, how) is null)
+        if (!StoredCastBinder.CanCast(context.Catalog, known, target, how))
         {
             throw Error(
                 SqlStates.AmbiguousParameter,

@@ -71,6 +71,23 @@ internal static class ConstantFolding
     }
 
     /// <summary>
+    /// Raises the error of a condition of constants that could not be folded. PostgreSQL does so even if no row meets it.
+    /// </summary>
+    public static void RaiseFailure(BindingContext context, BoundExpression? condition)
+    {
+        while (condition is BoundCall { Function: { Volatility: Volatility.Immutable, Body: not null } } call)
+        {
+            BoundExpression[] open = [.. call.Arguments.Where(argument => argument is not BoundConstant)];
+            if (open.Length == 0)
+            {
+                call.Function.Invoke([.. call.Arguments.Select(argument => ((BoundConstant)argument).Value)], context.Evaluation);
+            }
+
+            condition = open is [var only] ? only : null;
+        }
+    }
+
+    /// <summary>
     /// Folds a call. By Picodata's rules, arithmetic on narrow integers uses the function for bigint (see <see cref="NarrowIntegers"/>),
     /// and a constant that exceeds its type becomes a bigint.
     /// </summary>

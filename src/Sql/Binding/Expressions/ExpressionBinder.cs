@@ -25,8 +25,17 @@ internal static class ExpressionBinder
         Coercion.ToBool(frame.Context, Bind(condition, frame), construct, condition.Position);
 
     /// <summary>Binds a WHERE clause; returns null when there is none.</summary>
-    public static BoundExpression? BindWhere(Expr? condition, Scope scope) =>
-        condition is null ? null : BindCondition(condition, new ExpressionFrame(scope, "WHERE"), "WHERE");
+    public static BoundExpression? BindWhere(Expr? condition, Scope scope)
+    {
+        var frame = new ExpressionFrame(scope, "WHERE");
+        BoundExpression? bound = condition is null ? null : BindCondition(condition, frame, "WHERE");
+        if (frame.Context is { HasPostgresRules: true, Options.Stars: null })
+        {
+            ConstantFolding.RaiseFailure(frame.Context, bound);
+        }
+
+        return bound;
+    }
 
     /// <summary>
     /// Like <see cref="Bind"/>, but untyped fields of a row constructor stay untyped. In a comparison each takes the type of the field that
@@ -101,7 +110,7 @@ internal static class ExpressionBinder
         ArrayExpr x => BindArray(x, frame),
         SubscriptExpr x => SubscriptBinder.Bind(x, frame),
         FieldExpr x => RecordBinder.BindField(x, frame),
-        CollateExpr x => BindCollate(x, frame),
+        CollateExpr x => Collations.Bind(x, frame),
         QuantifiedExpr x => x.Query is null ? PredicateBinder.BindQuantified(x, frame) : SubqueryBinder.BindQuantifiedQuery(x, frame),
         InQueryExpr x => SubqueryBinder.BindInQuery(x, frame),
         ExistsExpr x => SubqueryBinder.Bind(SubqueryKind.Exists, x.Query, frame, x.Position),
@@ -144,16 +153,6 @@ internal static class ExpressionBinder
         }
 
         return bound;
-    }
-
-    private static BoundExpression BindCollate(CollateExpr x, ExpressionFrame frame)
-    {
-        if (x.Collation.Name is not ("default" or "C" or "POSIX" or "ucs_basic" or "unicode" or "en_US" or "C.UTF-8"))
-        {
-            throw Error(SqlStates.UndefinedObject, $"collation \"{x.Collation}\" for encoding \"UTF8\" does not exist", x.Position);
-        }
-
-        return Coercion.ResolveUnknown(frame.Context, Bind(x.Operand, frame));
     }
 
     private static BoundExpression BindCase(CaseExpr x, ExpressionFrame frame)

@@ -10,7 +10,13 @@ internal static class OperatorBinder
 {
     public static BoundExpression BindUnary(UnaryExpr x, ExpressionFrame frame)
     {
-        BoundExpression operand = ExpressionBinder.Bind(x.Operand, frame);
+        BoundExpression[] operands = [ExpressionBinder.Bind(x.Operand, frame)];
+        if (StoredOperatorBinder.TryBind(frame.Context, x.Operator, operands, x.Position, x) is { } stored)
+        {
+            return stored;
+        }
+
+        BoundExpression operand = operands[0];
         ResolvedFunction function = AtPosition(() => OperatorTable.ResolvePrefix(x.Operator, operand.Type), x.Position);
         operand = Coercion.Implicit(frame.Context, operand, function.ArgumentTypes[0], x.Operand.Position);
         return ConstantFolding.FoldArithmetic(
@@ -26,7 +32,7 @@ internal static class OperatorBinder
     /// <summary>Builds an infix operator, with casts of its operands. Rows are compared field by field.</summary>
     public static BoundExpression Make(
         BindingContext context, string name, BoundExpression left, BoundExpression right, int position, int leftPosition = 0,
-        int rightPosition = 0, Expr? written = null)
+        int rightPosition = 0, OperatorExpr? written = null)
     {
         ComparisonOperator? comparison = ComparisonOf(name);
         if (comparison is { } op && left is BoundRow leftRow && right is BoundRow rightRow)
@@ -35,10 +41,20 @@ internal static class OperatorBinder
         }
 
         (left, right) = (Settled(context, left), Settled(context, right));
+        if (context.SeesNotations)
+        {
+            BoundExpression[] operands = [left, right];
+            if (StoredOperatorBinder.TryBind(context, name, operands, position, written) is { } stored)
+            {
+                return stored;
+            }
+
+            (left, right) = (operands[0], operands[1]);
+        }
 
         if (comparison is { } simple && left.Type == right.Type && (left.Type.Kind == DatumKind.Int || left.Type.IsString))
         {
-            return CharPadding.MakeComparison(context, simple, left, right);
+            return Compare(context, simple, left, right, position);
         }
 
         left = CharPadding.ForPattern(name, left);
@@ -48,11 +64,11 @@ internal static class OperatorBinder
         right = Coercion.Implicit(context, right, function.ArgumentTypes[1], rightPosition > 0 ? rightPosition : position);
         if (comparison is { } same && SameOrder(left.Type, right.Type))
         {
-            return left.Type == SqlType.Record ? CompareRecords(same, left, right) : CharPadding.MakeComparison(context, same, left, right);
+            return left.Type == SqlType.Record ? CompareRecords(same, left, right) : Compare(context, same, left, right, position);
         }
 
         return ConstantFolding.FoldArithmetic(
-            context, new BoundCall(function, [left, right], function.ResultType) { Operator = name }, written);
+            context, new BoundCall(function, [left, right], function.ResultType) { Operator = name }, written as BinaryExpr);
     }
 
     /// <summary>Gives the type text to the untyped fields of a row that is not compared with another row.</summary>
@@ -76,6 +92,21 @@ internal static class OperatorBinder
         ">=" => ComparisonOperator.GreaterOrEqual,
         _ => null,
     };
+
+    /// <summary>Orders two rows field by field. Each pair of fields has one type.</summary>
+    public static BoundComparison OrderRows(
+        BindingContext context, ComparisonOperator op, BoundExpression[] left, BoundExpression[] right, int position)
+    {
+        BoundExpression[][] pairs = [.. left.Zip(right, (first, second) => Collations.ForOrder(context, [first, second], position))];
+        return new BoundComparison(op, new BoundRow([.. pairs.Select(pair => pair[0])]), new BoundRow([.. pairs.Select(pair => pair[1])]));
+    }
+
+    private static BoundComparison Compare(
+        BindingContext context, ComparisonOperator op, BoundExpression left, BoundExpression right, int position) =>
+        op > ComparisonOperator.NotEqual && left.Type.IsString
+        && Collations.ForOrder(context, [left, right], position) is [var first, var second] && first.Type == SqlType.Collated
+            ? new BoundComparison(op, first, second)
+            : CharPadding.MakeComparison(context, op, left, right);
 
     /// <summary>Looks for the operator on the assumption that an untyped operand has the type of the other operand.</summary>
     private static ResolvedFunction? SameTyped(string name, SqlType left, SqlType right)
@@ -128,7 +159,7 @@ internal static class OperatorBinder
         {
             ComparisonOperator.Equal => new BoundAnd(pairs),
             ComparisonOperator.NotEqual => new BoundNot(new BoundAnd(pairs)),
-            _ => new BoundComparison(op, new BoundRow(leftFields), new BoundRow(rightFields)),
+            _ => OrderRows(context, op, leftFields, rightFields, position),
         };
     }
 

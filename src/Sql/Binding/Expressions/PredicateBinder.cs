@@ -45,7 +45,7 @@ internal static class PredicateBinder
         }
 
         SqlType? common = CommonInType(operand, items);
-        if (common is null || !OperatorTable.IsOrdered(common))
+        if (common is null || !OperatorTable.IsOrdered(common) || StoredOperatorBinder.Decides(context, "=", operand.Type, common))
         {
             return Alternatives(context, operand, items, x);
         }
@@ -114,17 +114,19 @@ internal static class PredicateBinder
         }
 
         SqlType items = array.Type.Element!;
-        ResolvedFunction function = AtPosition(() => OperatorTable.Resolve(x.Operator, left.Type, items), x.Position);
-        left = Coercion.Implicit(context, left, function.ArgumentTypes[0], x.Position);
+        SqlType taken = !StoredOperatorBinder.Decides(context, x.Operator, left.Type, items, x.Schema)
+            ? AtPosition(() => OperatorTable.Resolve(x.Operator, left.Type, items), x.Position).ArgumentTypes[0]
+            : left.Type == SqlType.Unknown ? items : left.Type;
+        left = Coercion.Implicit(context, left, taken, x.Position);
         if (left.Type == SqlType.Bpchar && items == SqlType.Bpchar && OperatorBinder.ComparisonOf(x.Operator) is { } padded)
         {
             return CharPadding.QuantifyPadded(context, padded, left, array, x.IsAll);
         }
 
-        var leftLocal = new BoundLocal(left.Type);
-        var elementLocal = new BoundLocal(items);
-        BoundExpression condition =
-            Coercion.ToBool(context, OperatorBinder.Make(context, x.Operator, leftLocal, elementLocal, x.Position), "ANY", x.Position);
+        var leftLocal = new BoundLocal(left.Type) { StandsFor = left };
+        var elementLocal = new BoundLocal(items) { StandsFor = array };
+        BoundExpression condition = Coercion.ToBool(
+            context, OperatorBinder.Make(context, x.Operator, leftLocal, elementLocal, x.Position, written: x), "ANY", x.Position);
         ComparisonOperator? comparison = condition is BoundComparison { Left: BoundLocal l } c && l == leftLocal
             && (items == SqlType.Varchar && c.Right is BoundRelabel text ? text.Operand : c.Right) as BoundLocal == elementLocal
             ? c.Operator
@@ -146,9 +148,17 @@ internal static class PredicateBinder
         }
 
         (left, right) = (OperatorBinder.Settled(context, left), OperatorBinder.Settled(context, right));
-        if (OperatorBinder.Make(context, "=", left, right, position) is BoundComparison comparison)
+        BoundExpression equal = OperatorBinder.Make(context, "=", left, right, position);
+        if (equal is BoundComparison comparison)
         {
             return new BoundDistinctFrom(comparison.Left, comparison.Right, false);
+        }
+
+        if (StoredOperatorBinder.Decides(context, "=", left.Type, right.Type))
+        {
+            BoundExpression[] areNull = [.. Coercion.ResolveUnknowns(context, [left, right]).Select(one => new BoundIsNull(one, false))];
+            var onlyOne = new BoundWhen(new BoundOr(areNull), new BoundNot(new BoundAnd(areNull)));
+            return new BoundCase(null, null, [onlyOne], new BoundNot(Coercion.ToBool(context, equal, "=", position)), SqlType.Bool);
         }
 
         SqlType common = Coercion.CommonType([left, right], "IS DISTINCT FROM", position);

@@ -28,15 +28,16 @@ internal static class SubqueryBinder
 
     public static BoundExpression BindInQuery(InQueryExpr x, ExpressionFrame frame)
     {
-        BoundExpression any = frame.Scope.Intern(Quantify(x.Operand, "=", false, x.Query, frame, x.Position));
+        BoundExpression any = frame.Scope.Intern(Quantify(x.Operand, "=", false, x.Query, frame, x));
         return x.IsNegated ? new BoundNot(any) : any;
     }
 
     public static BoundExpression BindQuantifiedQuery(QuantifiedExpr x, ExpressionFrame frame) =>
-        frame.Scope.Intern(Quantify(x.Left, x.Operator, x.IsAll, x.Query!, frame, x.Position));
+        frame.Scope.Intern(Quantify(x.Left, x.Operator, x.IsAll, x.Query!, frame, x));
 
-    private static BoundSubquery Quantify(Expr operand, string op, bool isAll, Query syntax, ExpressionFrame frame, int position)
+    private static BoundSubquery Quantify(Expr operand, string op, bool isAll, Query syntax, ExpressionFrame frame, Expr whole)
     {
+        int position = whole.Position;
         BindingContext context = frame.Context;
         BoundExpression bound = ExpressionBinder.BindOperand(operand, frame);
         BoundQuery query = QueryBinder.Bind(context, syntax, frame.Scope, true);
@@ -72,16 +73,18 @@ internal static class SubqueryBinder
         bool plain = OperatorBinder.ComparisonOf(op) is not null;
         for (int i = 0; i < locals.Length; i++)
         {
-            locals[i] = new BoundLocal(columns[i].Type);
+            locals[i] = new BoundLocal(columns[i].Type) { Collation = columns[i].Collation };
             lefts[i] = left[i].Type == SqlType.Unknown ? Coercion.Implicit(context, left[i], columns[i].Type, position) : left[i];
             string step = left.Count > 1 && op == "<>" ? "=" : op;
-            conditions[i] = Coercion.ToBool(context, OperatorBinder.Make(context, step, lefts[i], locals[i], position), "ANY", position);
+            conditions[i] = Coercion.ToBool(
+                context, OperatorBinder.Make(context, step, lefts[i], locals[i], position, written: whole as OperatorExpr), "ANY",
+                position);
             plain &= conditions[i] is BoundComparison { Right: BoundLocal } c && c.Left.Equals(lefts[i]);
         }
 
         if (left.Count > 1 && op is not ("=" or "<>"))
         {
-            var ordered = new BoundComparison(OperatorBinder.ComparisonOf(op)!.Value, new BoundRow(lefts), new BoundRow(locals));
+            BoundComparison ordered = OperatorBinder.OrderRows(context, OperatorBinder.ComparisonOf(op)!.Value, lefts, locals, position);
             return new BoundSubquery(isAll ? SubqueryKind.All : SubqueryKind.Any, query, lefts, locals, ordered, null, SqlType.Bool);
         }
 

@@ -155,7 +155,8 @@ internal static class VariableBinder
         value = NarrowIntegers.IsNarrow(value.Type) && NarrowIntegers.IsNarrow(type)
             ? new BoundRelabel(value, NarrowIntegers.Wide(value.Type))
             : value;
-        if (value is not BoundRow && value.Type != SqlType.Unknown && CastTable.Find(value.Type, type, CastContext.Assignment) is null)
+        if (value is not BoundRow && value.Type != SqlType.Unknown
+            && !StoredCastBinder.CanCast(context.Catalog, value.Type, type, CastContext.Assignment))
         {
             TypeCodec codec = TypeCodec.For(value.Type);
             value = CallFunctions.Scalar(

@@ -26,11 +26,16 @@ internal static class CursorBinder
         BoundTarget[] keys =
             [.. tables.SelectMany(table => table.KeyColumns).Select(key => new BoundTarget(key, new ResultColumn(key.Name, key.Type)))];
         int visible = query.ResultColumns.Count;
+        List<BoundTarget> stored = [.. select.Targets.Take(visible)];
+        BoundExpression[]? outputs = declare.IsHold || context.Options.Variables is not null || select.HasSetReturning
+            ? null
+            : Defer(query, stored);
+        int added = stored.Count + keys.Length - visible;
         BoundQuery keyed = QueryOutputs.WithBody(
             query,
-            QueryOutputs.WithTargets(select, [.. select.Targets.Take(visible), .. keys, .. select.Targets.Skip(visible)]),
-            [.. query.OrderBy.Select(sort => sort.Target < visible ? sort : sort with { Target = sort.Target + keys.Length })]);
-        keyed.CursorTables = [.. tables.Select(table => table.Table)];
+            QueryOutputs.WithTargets(select, [.. stored, .. keys, .. select.Targets.Skip(visible)]),
+            [.. query.OrderBy.Select(sort => sort.Target < visible ? sort : sort with { Target = sort.Target + added })]);
+        (keyed.CursorTables, keyed.CursorOutputs) = ([.. tables.Select(table => table.Table)], outputs);
         return keyed;
     }
 
@@ -38,6 +43,32 @@ internal static class CursorBinder
         ? throw Error(SqlStates.FeatureNotSupported, "WHERE CURRENT OF on a view is not implemented", 0)
         : Conditions.Join([.. target.KeyColumns.Select((key, part) =>
             new BoundComparison(ComparisonOperator.Equal, key, CursorKey(cursor, target.Table, part, key.Type)))])!;
+
+    /// <summary>
+    /// Leaves volatile columns to FETCH, so that rows which are never fetched have no side effects. The values that they read are added
+    /// to the stored columns. Returns <see cref="BoundQuery.CursorOutputs"/>.
+    /// </summary>
+    private static BoundExpression[]? Defer(BoundQuery query, List<BoundTarget> stored)
+    {
+        BoundExpression[] outputs = [.. stored.Select((target, i) => new BoundParameter(i, target.Expression.Type))];
+        for (int i = 0; i < outputs.Length; i++)
+        {
+            BoundExpression value = stored[i].Expression;
+            if (Conditions.IsVolatile(value) && !Conditions.HasSubquery(value) && query.OrderBy.All(sort => sort.Target != i))
+            {
+                stored[i] = stored[i] with { Expression = BoundConstant.NullOf(value.Type) };
+                outputs[i] = ExpressionRewriter.Rewrite(value, node => node is BoundColumn or BoundParameter ? Store(node) : null);
+            }
+        }
+
+        return Array.TrueForAll(outputs, output => output is BoundParameter) ? null : outputs;
+
+        BoundParameter Store(BoundExpression input)
+        {
+            stored.Add(new BoundTarget(input, new ResultColumn("?column?", input.Type)));
+            return new BoundParameter(stored.Count - 1, input.Type);
+        }
+    }
 
     /// <summary>Builds a call that gets the key from the session at run time, because plans outlive cursors.</summary>
     private static BoundCall CursorKey(string cursor, TableDef table, int part, SqlType type)

@@ -91,7 +91,10 @@ internal static class FromFunctionBinder
         // A single column takes the alias of the table.
         return (defined ?? RecordBinder.ColumnsOf(call)) is { } fields
             ? (SpreadRecords(OutputNames.Of(source.Call), call, fields), fields)
-            : (call, [new RangeColumn(StoredCallBinder.OutputName(call) ?? source.Alias ?? OutputNames.Of(source.Call), call.Type)]);
+            : (call, [new RangeColumn(StoredCallBinder.OutputName(call) ?? source.Alias ?? OutputNames.Of(source.Call), call.Type)
+            {
+                Collation = Collations.Derive(call),
+            }]);
     }
 
     private static RangeColumn[]? DefinedColumns(BindingContext context, FunctionSource source)

@@ -109,6 +109,6 @@ internal static class GroupByBinder
         }
 
         OrderByBinder.RequireOrdered(e.Type, key.Position, "equality");
-        return e;
+        return Collations.WithoutClause(e);
     }
 }

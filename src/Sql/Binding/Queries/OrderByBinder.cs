@@ -19,7 +19,10 @@ internal static class OrderByBinder
             bool descending = IsDescending(frame.Context, item);
             if (!order.Exists(o => o.Target == target))
             {
-                order.Add(new BoundTargetSort(target, descending, NullsFirst(frame.Context, item, descending)));
+                order.Add(new BoundTargetSort(target, descending, NullsFirst(frame.Context, item, descending))
+                {
+                    Collation = item.Expr is CollateExpr clause ? Collation.Find(clause.Collation.Name) : null,
+                });
             }
         }
 
@@ -34,6 +37,7 @@ internal static class OrderByBinder
             BoundExpression key = Coercion.ResolveUnknown(frame.Context, ExpressionBinder.Bind(items[i].Expr, frame));
             RequireOrdered(key.Type, items[i].Expr.Position);
             bool descending = IsDescending(frame.Context, items[i]);
+            key = Collations.ForOrder(frame.Context, [key], items[i].Position)[0];
             keys[i] = new BoundSortKey(key, descending, NullsFirst(frame.Context, items[i], descending));
         }
 
@@ -83,14 +87,15 @@ internal static class OrderByBinder
         }
 
         BoundExpression e = Coercion.ResolveUnknown(frame.Context, ExpressionBinder.Bind(key, frame));
-        for (int i = 0; i < targets.Count; i++)
+        foreach (BoundExpression form in (ReadOnlySpan<BoundExpression>)[e, Collations.WithoutClause(e)])
         {
-            if (targets[i].Expression.Equals(e))
+            if (targets.FindIndex(target => target.Expression.Equals(form)) is >= 0 and var found)
             {
-                return i;
+                return found;
             }
         }
 
+        e = Collations.WithoutClause(e);
         targets.Add(new BoundTarget(e, new ResultColumn("?column?", e.Type), true));
         return targets.Count - 1;
     }

@@ -23,6 +23,7 @@ internal static class QueryBinder
         BoundQuery query = syntax.Body is SelectBody select
             ? SelectBinder.Bind(select, syntax, scope, resolveUnknown, ctes)
             : BindOrdered(syntax, scope, resolveUnknown, ctes);
+        query = syntax.OrderBy.Count == 0 ? query : CollatedOrder.Apply(context, query, syntax.OrderBy[0].Position);
         context.Notes?.Queries[syntax] = query;
         context.Statement.Leave();
         return query;

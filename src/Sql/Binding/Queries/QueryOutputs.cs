@@ -76,7 +76,8 @@ internal static class QueryOutputs
         LockMode = query.LockMode,
     };
 
-    public static BoundSelect WithTargets(BoundSelect select, IReadOnlyList<BoundTarget> targets) => new()
+    /// <param name="on">The places of the keys of DISTINCT ON, if they have changed.</param>
+    public static BoundSelect WithTargets(BoundSelect select, IReadOnlyList<BoundTarget> targets, IReadOnlyList<int>? on = null) => new()
     {
         Targets = targets,
         From = select.From,
@@ -87,7 +88,7 @@ internal static class QueryOutputs
         Having = select.Having,
         OuterAggregates = select.OuterAggregates,
         IsDistinct = select.IsDistinct,
-        DistinctOn = select.DistinctOn,
+        DistinctOn = on ?? select.DistinctOn,
         HasWindows = select.HasWindows,
         HasSetReturning = select.HasSetReturning,
     };
@@ -97,5 +98,5 @@ internal static class QueryOutputs
             ? target
             : new BoundTarget(
                 Coercion.To(context, target.Expression, type, -1, how, position),
-                new ResultColumn(target.Column.Name, type) { IsUnnamed = target.Column.IsUnnamed }, target.IsHidden);
+                target.Column with { Type = type, TypeModifier = -1, TableOid = 0, ColumnNumber = 0 }, target.IsHidden);
 }

@@ -43,14 +43,18 @@ internal static class SelectListBinder
 
     public static BoundTarget MakeTarget(BoundExpression e, string name)
     {
-        if (e is BoundColumn column)
+        if (Collations.WithoutClause(e) is BoundColumn column)
         {
             RangeColumn origin = column.Range.Columns[column.Column];
-            return new BoundTarget(e, new ResultColumn(name, e.Type, origin.TypeModifier, origin.TableOid, origin.ColumnNumber));
+            return TargetFrom(origin, e, name);
         }
 
-        return new BoundTarget(e, new ResultColumn(name, e.Type, e is BoundCast { TypeModifier: >= 0 } cast ? cast.TypeModifier : -1));
+        int modifier = Collations.WithoutClause(e) is BoundCast { TypeModifier: >= 0 } cast ? cast.TypeModifier : -1;
+        return new BoundTarget(e, new ResultColumn(name, e.Type, modifier) { Collation = Collations.Derive(e) });
     }
+
+    private static BoundTarget TargetFrom(RangeColumn origin, BoundExpression e, string name) => new(
+        e, new ResultColumn(name, e.Type, origin.TypeModifier, origin.TableOid, origin.ColumnNumber) { Collation = Collations.Derive(e) });
 
     /// <summary>Under PostgreSQL's rules, the cast of a constant is described with its length or precision.</summary>
     private static BoundTarget WithModifier(BindingContext context, SelectItem item, BoundTarget target) =>
@@ -74,10 +78,7 @@ internal static class SelectListBinder
             {
                 if (!column.IsHidden)
                 {
-                    RangeColumn origin = column.Origin;
-                    targets.Add(new BoundTarget(
-                        ColumnBinder.Positioned(column.Value, star.Position),
-                        new ResultColumn(column.Name, column.Value.Type, origin.TypeModifier, origin.TableOid, origin.ColumnNumber)));
+                    targets.Add(TargetFrom(column.Origin, ColumnBinder.Positioned(column.Value, star.Position), column.Name));
                 }
             }
 

@@ -47,8 +47,11 @@ internal static class SetOperationBinder
             }
 
             int modifier = l[i].TypeModifier == r[i].TypeModifier ? l[i].TypeModifier : -1;
-            targets[i] = new BoundTarget(
-                BoundConstant.NullOf(types[i]), new ResultColumn(l[i].Name, types[i], modifier) { IsUnnamed = l[i].IsUnnamed });
+            targets[i] = new BoundTarget(BoundConstant.NullOf(types[i]), new ResultColumn(l[i].Name, types[i], modifier)
+            {
+                IsUnnamed = l[i].IsUnnamed,
+                Collation = Collations.Merge(l[i].Collation, r[i].Collation),
+            });
         }
 
         var operation = new BoundSetOperation

@@ -37,7 +37,10 @@ internal static class ValuesBinder
                 rows[r][c] = Coercion.Implicit(scope.Context, rows[r][c], type, body.Rows[r][c].Position);
             }
 
-            targets[c] = new BoundTarget(rows[0][c], new ResultColumn($"column{c + 1}", type));
+            targets[c] = new BoundTarget(rows[0][c], new ResultColumn($"column{c + 1}", type)
+            {
+                Collation = rows.Select(row => Collations.Derive(row[c])).Aggregate(Collations.Merge),
+            });
         }
 
         return new BoundValues { Rows = rows, Targets = targets };

@@ -64,7 +64,10 @@ internal static class ViewBinder
         var columns = new RangeColumn[view.Columns.Count];
         for (int i = 0; i < columns.Length; i++)
         {
-            columns[i] = new RangeColumn(view.Columns[i].Name, inner[i].Type, inner[i].TypeModifier, false, view.Oid, (short)(i + 1));
+            columns[i] = new RangeColumn(view.Columns[i].Name, inner[i].Type, inner[i].TypeModifier, false, view.Oid, (short)(i + 1))
+            {
+                Collation = inner[i].Collation,
+            };
         }
 
         BoundRange range = Ranges.Make(source, view.Name, columns);

@@ -43,17 +43,23 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
         return candidates;
     }
 
-    public static bool IsPolymorphic(SqlType type) => type.Category == 'P' && type != SqlType.Any && type.Name.StartsWith("any", StringComparison.Ordinal);
+    /// <summary>The inputs of a function, for <see cref="Overloads"/>.</summary>
+    public static FunctionDef SignatureOf(CatalogSnapshot catalog, StoredFunction function) => new()
+    {
+        Name = function.Name,
+        Parameters = [.. function.InputOids.Select(oid => DomainType.BaseOf(StoredFunction.TypeOf(catalog, oid)))],
+        Result = SqlType.Void,
+    };
 
     /// <summary>The function with the types that these arguments give it; 42804 when they say nothing about a polymorphic one.</summary>
     public CalledFunction Called(CatalogSnapshot catalog, SqlType[] arguments, int position)
     {
-        Polymorphism.TryBind([.. Definition.Parameters], arguments, out SqlType? element, out SqlType? compatible);
+        PolymorphicTypes bound = PolymorphicTypes.Bind([.. Definition.Parameters], arguments).GetValueOrDefault();
         CalledFunction called = CalledFunction.Of(Function!, catalog, type =>
-            !IsPolymorphic(type) ? type
-            : element is null && type != SqlType.AnyCompatible && type != SqlType.AnyCompatibleArray
+            !PolymorphicTypes.IsPolymorphic(type) ? type
+            : bound.Element is null && !PolymorphicTypes.IsCompatible(type)
                 ? throw new DbException(SqlStates.DatatypeMismatch, "could not determine polymorphic type because input has type unknown", position: position)
-            : Polymorphism.Replace(type, SqlType.Unknown, element, compatible));
+            : bound.Replace(type, SqlType.Unknown));
         return called with { OutputArguments = [.. Function!.Parameters.Index().Where(one => one.Item.IsOutput).Select(one => Array.IndexOf(Places, one.Index))] };
     }
 

@@ -50,7 +50,7 @@ internal sealed record CalledAggregate(StoredAggregate Aggregate, SqlType State,
     public static SqlType[] SampleInputs(StoredFunction aggregate, SqlType element, CatalogSnapshot catalog) =>
     [
         .. aggregate.InputOids.Select(oid => StoredFunction.TypeOf(catalog, oid))
-            .Select(type => CallCandidate.IsPolymorphic(type) ? Polymorphism.Replace(type, SqlType.Unknown, element, element) : type),
+            .Select(type => new PolymorphicTypes(element, element, null, null).Replace(type, type)),
     ];
 
     /// <summary>The definition that plans use.</summary>

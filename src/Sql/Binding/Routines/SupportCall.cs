@@ -41,8 +41,8 @@ internal sealed record SupportCall(string Name, SqlType Result, CalledFunction? 
     /// <summary>Gives the type that stands for a polymorphic one in a call with these arguments, and any other type as it is.</summary>
     public static Func<SqlType, SqlType> Substitution(SqlType[] declared, SqlType[] arguments)
     {
-        Polymorphism.TryBind(declared, arguments, out SqlType? element, out SqlType? compatible);
-        return type => CallCandidate.IsPolymorphic(type) ? Polymorphism.Replace(type, SqlType.Unknown, element, compatible) : type;
+        PolymorphicTypes bound = PolymorphicTypes.Bind(declared, arguments).GetValueOrDefault();
+        return type => PolymorphicTypes.IsPolymorphic(type) ? bound.Replace(type, SqlType.Unknown) : type;
     }
 
     /// <summary>True when a value of one type is a value of the other without a conversion or a check.</summary>

@@ -101,6 +101,14 @@ public sealed class CatalogKind
         AuditName = "type",
     };
 
+    public static CatalogKind Range { get; } = new("range type", "TYPE", KindScope.Whole)
+    {
+        Keys = [CatalogKey.Type],
+        Feature = new("CREATE TYPE AS RANGE", Releases.V030),
+        Access = AccessClass.Type,
+        AuditName = "type",
+    };
+
     public static CatalogKind Function { get; } = new("function", "FUNCTION", KindScope.Whole)
     {
         Keys = [CatalogKey.Function],
@@ -124,6 +132,22 @@ public sealed class CatalogKind
         Feature = new("CREATE AGGREGATE", Releases.V030),
         Access = AccessClass.Routine,
         AuditName = "aggregate",
+    };
+
+    public static CatalogKind Operator { get; } = new("operator", "OPERATOR", KindScope.Whole)
+    {
+        Keys = [CatalogKey.Function],
+        Feature = new("CREATE OPERATOR", Releases.V030),
+        Access = AccessClass.Routine,
+        AuditName = "operator",
+    };
+
+    public static CatalogKind Cast { get; } = new("cast", "CAST", KindScope.Whole)
+    {
+        Keys = [CatalogKey.Function],
+        Feature = new("CREATE CAST", Releases.V030),
+        Access = AccessClass.Routine,
+        AuditName = "cast",
     };
 
     public static CatalogKind Column { get; } = new("column", "COLUMN", KindScope.Part);

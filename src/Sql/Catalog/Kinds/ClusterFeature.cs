@@ -109,6 +109,14 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature BuiltInTriggers { get; } = new("a built-in trigger function", Releases.V030);
 
+    public static ClusterFeature Collations { get; } = new("a collation", Releases.V030);
+
+    public static ClusterFeature LargeObjects { get; } = new("a large object", Releases.V030);
+
+    public static ClusterFeature ExportedSnapshots { get; } = new("exporting a snapshot of several replicasets", Releases.V030);
+
+    public static ClusterFeature IndexParameters { get; } = new("keeping the storage parameters of an index", Releases.V030);
+
     public static ClusterFeature KeyImages { get; } = new("a unique key over jsonb or an array", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

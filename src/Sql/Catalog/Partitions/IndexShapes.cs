@@ -24,7 +24,7 @@ internal static class IndexShapes
     public static bool IsUnique(TableIndex index) => index.IsUnique || index is { IsDeferrable: true, IsExclusion: false };
 
     /// <summary>Equal for indexes that hold and refuse the same rows.</summary>
-    public static string Of(TableDef table, TableIndex index) => $"{IsUnique(index)} {index.Options.Deferral} {new IndexText(table, index).Tail}";
+    public static string Of(TableDef table, TableIndex index) => $"{IsUnique(index)} {index.Options.Deferral} {new IndexText(table, index).Shape}";
 
     /// <summary>The indexes of a table that stand for one of its parent, each with that. A constraint needs a constraint.</summary>
     public static Dictionary<TableIndex, TableIndex> Pairs(TableDef parent, TableDef table)

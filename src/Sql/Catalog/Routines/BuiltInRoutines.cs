@@ -15,6 +15,17 @@ internal static class BuiltInRoutines
         ResultOid = SqlType.Record.Oid,
     };
 
+    /// <summary>Stands for the functions of large objects. It runs only their fixed statements, over tables that are admin's.</summary>
+    public static StoredFunction LargeObjects { get; } = new()
+    {
+        Name = "large object",
+        SchemaOid = CatalogOids.PgCatalog,
+        Owner = UserCatalog.Admin,
+        IsSecurityDefiner = true,
+        Settings = [(SessionPath.Setting, "pg_catalog, pg_temp")],
+        ResultOid = SqlType.Void.Oid,
+    };
+
     /// <summary>Stored triggers hold these ids, so new functions go at the end.</summary>
     public static IReadOnlyList<StoredFunction> Triggers { get; } =
     [

@@ -2,16 +2,10 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>A function that an aggregate calls. A built-in one is kept by its name, because its oid differs between versions.</summary>
-/// <param name="Oid">Of a stored function; 0 for a built-in one.</param>
-/// <param name="BuiltInName">Null for a stored function.</param>
-internal sealed record SupportFunction(uint Oid, string? BuiltInName);
-
 /// <summary>
 /// A user-defined aggregate. As in PostgreSQL it is a function without a body, and shares names, ids and privileges with functions.
 /// Its row is that of a <see cref="StoredFunction"/>, whose last key is
 /// <c>"aggregate": [state type, initial state, transition, final, extra arguments, combine, state space]</c>.
-/// A support function is written as an oid, a name or nil.
 /// </summary>
 internal sealed record StoredAggregate : StoredFunction
 {
@@ -54,26 +48,30 @@ internal sealed record StoredAggregate : StoredFunction
         {
             StateOid = row.ReadUInt32(),
             InitialState = TableExtras.ReadNullable(ref row),
-            Transition = ReadSupport(ref row)!,
-            Final = ReadSupport(ref row),
+            Transition = SupportFunction.Read(ref row)!,
+            Final = SupportFunction.Read(ref row),
             FinalTakesExtra = row.ReadBoolean(),
-            Combine = ReadSupport(ref row),
+            Combine = SupportFunction.Read(ref row),
             StateSpace = (int)row.ReadInt64(),
         };
     }
 
     public override StoredFunction WithReferences(Func<uint, uint> replace)
     {
-        var replaced = (StoredAggregate)base.WithReferences(replace);
-        return replaced with { StateOid = replace(StateOid), Transition = Of(Transition)!, Final = Of(Final), Combine = Of(Combine) };
-
-        SupportFunction? Of(SupportFunction? one) => one is { BuiltInName: null } ? one with { Oid = replace(one.Oid) } : one;
+        return (StoredAggregate)base.WithReferences(replace) with
+        {
+            StateOid = replace(StateOid),
+            Transition = Transition.WithOid(replace),
+            Final = Final?.WithOid(replace),
+            Combine = Combine?.WithOid(replace),
+        };
     }
 
     public override ReadOnlyMemory<byte> ToRow()
     {
         RowBuilder row = BeginRow(moreKeys: 1).Text(RowKey).Array(7).Number(StateOid).TextOrNil(InitialState);
-        return Write(Write(Write(row, Transition), Final).Bool(FinalTakesExtra), Combine).Number(StateSpace).Row();
+        SupportFunction.Write(SupportFunction.Write(row, Transition), Final).Bool(FinalTakesExtra);
+        return SupportFunction.Write(row, Combine).Number(StateSpace).Row();
     }
 
     public bool Equals(StoredAggregate? other) => ReferenceEquals(this, other);
@@ -81,11 +79,4 @@ internal sealed record StoredAggregate : StoredFunction
     public override int GetHashCode() => (int)Id;
 
     public override string ToString() => Name;
-
-    private static RowBuilder Write(RowBuilder row, SupportFunction? one) =>
-        one is { BuiltInName: null } ? row.Number(one.Oid) : row.TextOrNil(one?.BuiltInName);
-
-    private static SupportFunction? ReadSupport(ref MsgPackReader row) => row.PeekKind() is MsgPackKind.String or MsgPackKind.Nil
-        ? TableExtras.ReadNullable(ref row) is { } name ? new SupportFunction(0, name) : null
-        : new SupportFunction(row.ReadUInt32(), null);
 }

@@ -96,7 +96,7 @@ internal record StoredFunction
     public override string ToString() => Name;
 
     /// <summary>The name with the types of its inputs, as messages and regprocedure write it.</summary>
-    public string Signature(CatalogSnapshot catalog) =>
+    public virtual string Signature(CatalogSnapshot catalog) =>
         $"{catalog.Written(SchemaOid, Name, schema => catalog.StoredRoutines.Find(schema, Name, InputOids) is not null)}({string.Join(',', InputOids.Select(oid => TypeOf(catalog, oid).DisplayName))})";
 
     /// <summary>The type of a parameter or result. It cannot be dropped before the function.</summary>
@@ -163,6 +163,8 @@ internal record StoredFunction
                 "parameters" => function with { Parameters = ReadParameters(ref row) },
                 "settings" => function with { Settings = ReadSettings(ref row) },
                 StoredAggregate.RowKey => StoredAggregate.Read(function, ref row),
+                StoredOperator.RowKey => StoredOperator.Read(function, ref row),
+                StoredCast.RowKey => StoredCast.Read(function, ref row),
                 _ => StoredRoutines.Skip(ref row, function),
             };
         }

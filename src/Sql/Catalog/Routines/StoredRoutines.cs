@@ -16,14 +16,24 @@ internal sealed class StoredRoutines
     {
         this.rows = rows;
         Functions = [.. all.OfType<StoredFunction>().OrderBy(function => function.Id)];
-        byName = Functions.ToLookup(function => function.Name, StringComparer.Ordinal);
+        byName = Functions.Where(function => function is not StoredNotation).ToLookup(function => function.Name, StringComparer.Ordinal);
+        Operators = Functions.OfType<StoredOperator>().ToLookup(one => one.Name, StringComparer.Ordinal);
+        Casts = Functions.OfType<StoredCast>().ToLookup(one => one.SourceOid);
         byOid = Functions.Concat(BuiltInRoutines.Triggers).ToDictionary(function => function.Oid);
         Triggers = [.. all.OfType<StoredTrigger>().Select(trigger => trigger with { Function = byOid[CatalogOids.Routine(trigger.FunctionId)] }).OrderBy(trigger => trigger.Id)];
         byRelation = Triggers.OrderBy(trigger => trigger.Name, StringComparer.Ordinal).GroupBy(trigger => trigger.RelationOid).ToDictionary(group => group.Key, group => group.ToArray());
     }
 
-    /// <summary>Procedures too, in the order in which they were made.</summary>
+    /// <summary>Procedures, operators and casts too, in the order in which they were made.</summary>
     public IReadOnlyList<StoredFunction> Functions { get; }
+
+    /// <summary>By their symbols.</summary>
+    public ILookup<string, StoredOperator> Operators { get; }
+
+    /// <summary>By the oids of their source types.</summary>
+    public ILookup<uint, StoredCast> Casts { get; }
+
+    public bool HasNotations => Operators.Count + Casts.Count > 0;
 
     public IReadOnlyList<StoredTrigger> Triggers { get; }
 
@@ -48,6 +58,10 @@ internal sealed class StoredRoutines
     public bool Has(string name) => byName.Contains(name);
 
     public IEnumerable<StoredFunction> Named(uint schemaOid, string name) => byName[name].Where(function => function.SchemaOid == schemaOid);
+
+    /// <summary>The overloads that the name of a function or of an operator stands for.</summary>
+    public IEnumerable<StoredFunction> Named(NameKind kind, uint schemaOid, string name) =>
+        kind == NameKind.Operator ? Operators[name].Where(one => one.SchemaOid == schemaOid) : Named(schemaOid, name);
 
     public StoredFunction? Find(uint schemaOid, string name, IEnumerable<uint> inputOids) => Named(schemaOid, name).FirstOrDefault(function => function.InputOids.SequenceEqual(inputOids));
 

@@ -20,8 +20,17 @@ public static class MemberVersions
         }
     }
 
+    /// <summary>0A000 while a member does not know a type that a function or another type is to use.</summary>
+    internal static void RequireType(Transaction transaction, SqlType type)
+    {
+        if (type.ComesLast)
+        {
+            Require(transaction, ClusterFeature.LaterTypes with { Name = $"type {type.DisplayName}" });
+        }
+    }
+
     private static bool IsAdded(SqlType type) =>
-        !type.IsUserDefined && (type.Kind == DatumKind.Custom || type == SqlType.RefCursor || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
+        !type.IsUserDefined && (type.ComesLast || type.Kind == DatumKind.Custom || type == SqlType.RefCursor || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
 
     /// <summary>0A000 while a member could not read the value as the codec stores it.</summary>
     internal static void RequireForm(Transaction transaction, Types.ColumnCodec codec, in Datum value)

@@ -24,7 +24,7 @@ internal sealed class EnumValue(SqlType type, EnumLabel label) : CustomValue
 }
 
 /// <summary>An enum: clients see the labels, rows hold the keys.</summary>
-internal sealed class EnumType : UserType, IEnumType
+internal sealed class EnumType : UserType, IEnumType, IDefinedFunctions
 {
     private readonly Dictionary<string, EnumValue> byText;
     private readonly EnumValue[] values;
@@ -37,7 +37,7 @@ internal sealed class EnumType : UserType, IEnumType
         byText = values.ToDictionary(value => value.Label.Text, StringComparer.Ordinal);
         var operators = new FunctionBuilder();
         ComparisonOperators.AddAll(operators, Type, Type);
-        Comparisons = operators.Functions.ToDictionary(function => function.Name, StringComparer.Ordinal);
+        Functions = operators.Functions.ToLookup(function => function.Name, StringComparer.Ordinal);
     }
 
     public override SqlType Type { get; }
@@ -48,7 +48,7 @@ internal sealed class EnumType : UserType, IEnumType
     IReadOnlyList<CustomValue> IEnumType.Values => values;
 
     /// <summary>Its six operators, by their signs.</summary>
-    public IReadOnlyDictionary<string, FunctionDef> Comparisons { get; }
+    public ILookup<string, FunctionDef> Functions { get; }
 
     protected override TypeCodec MakeCodec() => new EnumCodec(this);
 

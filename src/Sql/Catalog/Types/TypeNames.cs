@@ -22,7 +22,7 @@ public static partial class TypeNames
     private static Dictionary<string, SqlType> Build()
     {
         var table = new Dictionary<string, SqlType>(Aliases, StringComparer.Ordinal);
-        foreach (SqlType type in SqlType.All)
+        foreach (SqlType type in SqlType.All.Where(type => (type.Element ?? type) != SqlType.Collated))
         {
             table.TryAdd(type.Name, type);
         }

@@ -29,6 +29,12 @@ internal abstract class UserType(TypeRow row, string schema) : ITypeDefinition, 
     /// <summary>The types that it is made of, as they were declared.</summary>
     public virtual IEnumerable<SqlType> Parts => [];
 
+    /// <summary>The type that this one is created and dropped with. Only a multirange has another than itself.</summary>
+    public virtual UserType Whole => this;
+
+    /// <summary>This type and those whose <see cref="Whole"/> it is.</summary>
+    public virtual IEnumerable<UserType> WithCompanions => [this];
+
     /// <summary>Casts from and to this type and its array. Two expressions are equal only with the very same cast.</summary>
     public ConcurrentDictionary<(SqlType Source, SqlType Target), Cast?> Casts { get; } = new();
 

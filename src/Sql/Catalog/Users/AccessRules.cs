@@ -205,6 +205,8 @@ internal static class AccessRules
         [typeof(DropPolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(AlterSequenceStatement)] = [AccessCommand.Alter],
         [typeof(CreateFunctionStatement)] = [AccessCommand.Create, AccessCommand.Replace],
+        [typeof(CreateOperatorStatement)] = [AccessCommand.Create, AccessCommand.Call],
+        [typeof(CreateCastStatement)] = [AccessCommand.Alter, AccessCommand.Call],
         [typeof(AlterFunctionStatement)] = [AccessCommand.Rename, AccessCommand.Replace, AccessCommand.ChangeOwner, AccessCommand.Create],
         [typeof(CreateTriggerStatement)] = [AccessCommand.CreateTrigger, AccessCommand.ChangeTriggers, AccessCommand.Call],
         [typeof(RenameTriggerStatement)] = [AccessCommand.ChangeTriggers],
@@ -239,12 +241,14 @@ internal static class AccessRules
         [typeof(DeclareCursorStatement)] = [],
         [typeof(DoStatement)] = [],
         [typeof(PlpgsqlBlockStatement)] = [],
+        [typeof(LargeObjectStatement)] = [],
 
         // the session's own
         [typeof(EmptyStatement)] = [],
         [typeof(TransactionStatement)] = [],
         [typeof(SetStatement)] = [],
         [typeof(SetTransactionStatement)] = [],
+        [typeof(SetSnapshotStatement)] = [],
         [typeof(SetConstraintsStatement)] = [],
         [typeof(ShowStatement)] = [],
         [typeof(ResetStatement)] = [],

@@ -102,7 +102,8 @@ internal sealed partial class AlterTable
 
     private void CheckConversion(ColumnDef column, AlterTypeAction change, SqlType type)
     {
-        if (change.Using is null && (type.IsUserDefined || column.Type.IsUserDefined) && Functions.CastTable.Find(column.Type, type, Functions.CastContext.Assignment) is null)
+        if (change.Using is null && (type.IsUserDefined || column.Type.IsUserDefined)
+            && !StoredCastBinder.CanCast(context.Catalog, column.Type, type, Functions.CastContext.Assignment))
         {
             throw new DbException(
                 SqlStates.DatatypeMismatch, $"column \"{column.Name}\" cannot be cast automatically to type {type.DisplayName}",

@@ -112,6 +112,7 @@ internal sealed partial class AlterTable
             else if (action is SetParametersAction set)
             {
                 StorageParameters.CheckIndex(set.IsReset ? [] : set.Parameters);
+                IndexDdl.SetParameters(context, found.Table, found.Index.Storage.Id, set.Parameters, set.IsReset);
                 context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Storage]);
             }
             else if (action is not (IgnoredAction { Column: null } or OwnerAction))
@@ -576,6 +577,12 @@ internal sealed partial class AlterTable
         {
             Reload();
             context.PutTable(table, table.Name, Changed(ordinal, column => column with { Dimensions = dimensions }));
+        }
+
+        if (CollationDdl.OfColumn(context, change.Collation, declared, change.Position) is var collation && collation != old.Collation)
+        {
+            Reload();
+            CollationDdl.Change(context, table, ordinal, collation);
         }
     }
 

@@ -51,7 +51,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         }
 
         context.CheckFree(name);
-        (List<ColumnDef> columns, List<IndexPart> parts) = KeyFields.Lay(table, definition, expressions, usesSpare: false);
+        (List<ColumnDef> columns, List<IndexPart> parts) = KeyFields.Lay(context.Catalog, table, definition, expressions, usesSpare: false);
         bool nullsAreEqual = statement.Clauses is { NullsAreEqual: true };
         BuildDraft(SpaceRows.Index(
             table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
@@ -71,6 +71,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         table = context.Catalog.FindTableBySpace(table.SpaceId)!;
         uint id = IndexDdl.Add(context, table, name, statement.IsUnique, parts, statement.Clauses, definition);
         IndexDdl.PutOptions(context, table, id, context.State.ExtrasOf(table.SpaceId).Indexes[id] with { IsInvalid = true });
+        IndexDdl.SetParameters(context, table, id, statement.Storage, isReset: false);
         context.Audit(CatalogKind.Index, "create", "created", name);
         Invalid = new InvalidIndex(table.SpaceId, id, name, DdlExecution.OfStatement(context));
     }

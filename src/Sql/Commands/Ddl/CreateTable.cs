@@ -86,7 +86,10 @@ internal sealed class CreateTable
         }
 
         IEnumerable<ColumnDefinition> definitions = results.Select((result, i) => new ColumnDefinition(
-            i < create.Columns.Count ? create.Columns[i].Name : result.Name, ColumnTypes.Written(result.Type, result.TypeModifier), []));
+            i < create.Columns.Count ? create.Columns[i].Name : result.Name, ColumnTypes.Written(result.Type, result.TypeModifier), [])
+        {
+            Collation = Collations.Kept(result)?.Name,
+        });
         return create with { AsQuery = null, AsExecute = null, Columns = [.. definitions] };
     }
 
@@ -210,6 +213,7 @@ internal sealed class CreateTable
             Ordinal = ordinal,
             TypeModifier = modifier,
             Dimensions = Math.Max(written.ArrayDimensions, 1),
+            Collation = CollationDdl.OfColumn(context, definition.Collation, type, definition.Position),
             FieldType = isUnsigned ? FieldType.Unsigned : ColumnCodec.FormatType(DomainType.BaseOf(type)),
         }.WithDeclaredType(type);
     }
@@ -395,7 +399,9 @@ internal sealed class CreateTable
             IndexOptions options = IndexDdl.OptionsOf(context, columns, clauses, canDefer: tier is null || tier.Name == context.HomeTier);
             constraints.Add(next);
             indexes = indexes.Add(next, options);
-            context.PutIndex(id, next++, unique, options.Deferral == Deferral.None, parts, columns, clauses is { NullsAreEqual: true });
+            context.PutIndex(
+                id, next++, unique, options.Deferral == Deferral.None, CollationDdl.Ordered(context.Catalog, parts, columns), columns,
+                clauses is { NullsAreEqual: true });
         }
 
         foreach ((SequenceDef sequence, int ordinal) in sequences)

@@ -197,7 +197,8 @@ internal sealed partial class DdlContext
     {
         CatalogSnapshot before = Catalog.OfTexts;
         var bare = new TextName(kind, null, newName);
-        TextName changed = newSchema.Name == "public" && TextNames.Resolve(before, bare) is not { IsSystem: true } ? bare : bare with { Schema = newSchema.Name };
+        bool isBare = newSchema.Name == "public" && kind != NameKind.Operator && TextNames.Resolve(before, bare) is not { IsSystem: true };
+        TextName changed = isBare ? bare : bare with { Schema = newSchema.Name };
 
         // a table's name is that of its row type too
         Reword(name, found => (found.Kind == kind || (kind, found.Kind) is (NameKind.Relation, NameKind.Type)) && found.Name == name && TextNames.Resolve(before, found)?.Oid == schemaOid

@@ -23,6 +23,7 @@ internal static class IndexDdl
         }
 
         uint id = IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
+        SetParameters(context, table, id, statement.Storage, isReset: false);
         SearchIndexDdl.Build(context, table.SpaceId, id, statement);
         PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
         context.Audit(CatalogKind.Index, "create", "created", name);
@@ -109,6 +110,23 @@ internal static class IndexDdl
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
         context.PutExtras(table.SpaceId, extras with { Indexes = extras.Indexes.SetItem(id, options) });
         context.Reload();
+    }
+
+    /// <summary>Keeps or removes storage parameters. They have no effect, so they are dropped while a member is too old for them.</summary>
+    public static void SetParameters(
+        DdlContext context, TableDef table, uint id, IReadOnlyList<(string Name, string? Value)> parameters, bool isReset)
+    {
+        if (parameters.Count == 0 || !context.MembersKnow(ClusterFeature.IndexParameters))
+        {
+            return;
+        }
+
+        context.Reload();
+        IndexOptions options = context.State.ExtrasOf(table.SpaceId).Indexes.GetValueOrDefault(id, IndexOptions.None);
+        IEnumerable<string> others = options.Parameters.Where(old => parameters.All(one => one.Name != old.Split('=')[0]));
+        IEnumerable<string> set = parameters.Where(one => !isReset && StorageParameters.IsOfPostgres(one.Name))
+            .Select(one => $"{one.Name}={one.Value ?? "true"}");
+        PutOptions(context, table, id, options with { Parameters = [.. others, .. set] });
     }
 
     /// <summary>The indexes that REINDEX has work with: those whose keys are stored in the rows. 42P01, 3F000.</summary>

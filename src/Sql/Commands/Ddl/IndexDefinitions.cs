@@ -23,17 +23,14 @@ internal static class IndexDefinitions
             IndexKey key = item.Column is null
                 ? new IndexKey(-1, TextOf(context, table, item.Expression!, item.Text!, isPredicate: false), item.IsDescending)
                 : new IndexKey(CreateTable.KeyColumn(item, table.Columns), null, item.IsDescending);
-            SqlType type = key.Text is null ? table.Columns[key.Ordinal].Type : IndexExpressions.Bind(context.Catalog, range, key.Text, isPredicate: false).Type;
-            if (item.Collation is not null && SystemScan.CollationOf(type) == 0)
-            {
-                throw new DbException(SqlStates.DatatypeMismatch, $"collations are not supported by type {Sql.TypeNames.Display(type)}", position: item.Position);
-            }
-
+            BoundExpression value = key.Text is null
+                ? range.ValueOf(key.Ordinal)
+                : IndexExpressions.Bind(context.Catalog, range, key.Text, isPredicate: false);
             return key with
             {
                 NullsFirst = item.Nulls == NullsOrder.Default ? item.IsDescending : item.Nulls == NullsOrder.First,
-                Collation = item.Collation is "default" ? null : item.Collation,
-                OperatorClass = OperatorClasses.IsDefault(item.OperatorClass, type) ? null : item.OperatorClass,
+                Collation = CollationDdl.OfKey(context, item, value),
+                OperatorClass = OperatorClasses.IsDefault(item.OperatorClass, value.Type) ? null : item.OperatorClass,
             };
         }
     }
@@ -63,6 +60,7 @@ internal static class IndexDefinitions
         IReadOnlyList<IndexPart> parts = CreateTable.Parts(columns, table.Columns);
         if (!definition.IsComputed)
         {
+            parts = CollationDdl.Ordered(context.Catalog, parts, definition, expressions);
             return IndexDdl.Add(context, table, name, isUnique, parts, clauses, definition.IsPlain || !context.MembersKnow(ClusterFeature.IndexDefinitions) ? null : definition);
         }
 

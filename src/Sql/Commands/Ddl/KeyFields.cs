@@ -41,7 +41,7 @@ internal static class KeyFields
     public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions, CodeOwner owner)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-        (List<ColumnDef> columns, List<IndexPart> parts) = Lay(table, definition, expressions, usesSpare: true);
+        (List<ColumnDef> columns, List<IndexPart> parts) = Lay(context.Catalog, table, definition, expressions, usesSpare: true);
         context.PutTable(table, table.Name, columns);
         context.Reload();
         Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions, owner);
@@ -52,7 +52,7 @@ internal static class KeyFields
     /// <summary>The table's columns with the fields of a new index, and the index's parts.</summary>
     /// <param name="usesSpare">False if the fields must be NULL in all rows.</param>
     public static (List<ColumnDef> Columns, List<IndexPart> Parts) Lay(
-        TableDef table, IndexDefinition definition, IndexExpressions expressions, bool usesSpare)
+        CatalogSnapshot catalog, TableDef table, IndexDefinition definition, IndexExpressions expressions, bool usesSpare)
     {
         List<ColumnDef> columns = [.. table.Columns];
         var spare = new Queue<ColumnDef>(
@@ -60,7 +60,7 @@ internal static class KeyFields
         List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
         parts.AddRange(definition.Keys.Select((key, i) =>
             new IndexPart(key.HasField ? Take(expressions.Keys[i].Type) : key.Ordinal, key.Descending)));
-        return (columns, parts);
+        return (columns, CollationDdl.Ordered(catalog, parts, definition, expressions));
 
         int Take(SqlType type)
         {

@@ -214,8 +214,17 @@ internal static class PolicyDdl
 
     private static DbException Missing(TableDef table, string name) => new(SqlStates.UndefinedObject, $"policy \"{name}\" for table \"{table.Name}\" does not exist");
 
-    private static uint[] RolesOf(DdlContext context, IReadOnlyList<string> names) =>
-        names.Contains("public") ? [] : [.. names.Select(name => name is "current_user" or "current_role" or "session_user" ? context.User.Id : context.Gate.Users.Get(name).Id).Distinct()];
+    private static uint[] RolesOf(DdlContext context, IReadOnlyList<string> names)
+    {
+        uint[] roles = names.Contains("public") ? [] : [.. names.Select(name =>
+            name is "current_user" or "current_role" or "session_user" ? context.User.Id : context.Gate.Users.Get(name).Id).Distinct()];
+        if (roles.Any(role => PredefinedRoles.Has(role)))
+        {
+            MemberVersions.Require(context.Transaction, ClusterFeature.PredefinedRoles);
+        }
+
+        return roles;
+    }
 
     private static void Check(DdlContext context, TableDef table, PolicyDef policy, int position)
     {

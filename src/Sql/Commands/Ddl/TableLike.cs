@@ -96,7 +96,7 @@ internal static class TableLike
         }
 
         TypeName type = column.FieldType == FieldType.Unsigned ? new TypeName(new ObjectName(["unsigned"]), [], 0) : ColumnTypes.Written(column.DeclaredType, column.TypeModifier);
-        return new ColumnDefinition(column.Name, type, constraints) { Position = like.Position };
+        return new ColumnDefinition(column.Name, type, constraints) { Position = like.Position, Collation = column.Collation?.Name };
     }
 
     private static IEnumerable<TableConstraint> Constraints(CatalogSnapshot catalog, TableDef table, LikeClause like)

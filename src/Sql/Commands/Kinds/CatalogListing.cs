@@ -49,7 +49,7 @@ internal sealed class CatalogListing
     {
         null or DroppedType => 0,
         CompositeType { Relation: { } relation } => relation.Oid,
-        var defined => defined.Type.Oid,
+        var defined => defined.Whole.Type.Oid,
     };
 
     /// <summary>A schema's name, after that of its database unless that is the first one.</summary>

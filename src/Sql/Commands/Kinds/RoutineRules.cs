@@ -10,9 +10,10 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
         foreach (StoredFunction function in catalog.StoredRoutines.Functions.Where(one => listing.Wants(one.Oid, one.SchemaOid)))
         {
             CatalogObject member = listing.Member(function.Kind, function.Oid, function.SchemaOid, function.Name, function);
+            IEnumerable<uint> types = function is StoredCast ? function.InputOids.Append(function.ResultOid) : function.InputOids;
             listing.Add(member with
             {
-                Name = $"{member.Name}({string.Join(", ", function.InputOids.Select(oid => catalog.FindType(oid)?.DisplayName))})",
+                Name = $"{member.Name}({string.Join(", ", types.Select(oid => catalog.FindType(oid)?.DisplayName))})",
                 Texts = [.. function.Parameters.Select(parameter => parameter.Default)],
                 Uses = [.. function.References.Select(oid => catalog.FindType(oid) is { } type ? CatalogListing.OwnerOf(type) : oid)],
             });
@@ -25,7 +26,11 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
     public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report)
     {
         StoredFunction past = DefinitionOf(one);
-        StoredFunction? now = present.StoredRoutines.Find(schema.Oid, past.Name, [.. past.InputOids.Select(places.TypeOid)]);
+        uint[] inputs = [.. past.InputOids.Select(places.TypeOid)];
+        StoredFunction? now = past is StoredCast
+            ? present.OfTextsIn(schema.Database).FindCast(inputs[0], places.TypeOid(past.ResultOid))
+            : present.StoredRoutines.Named(past is StoredOperator ? NameKind.Operator : NameKind.Function, schema.Oid, past.Name)
+                .FirstOrDefault(other => other.InputOids.SequenceEqual(inputs));
         if (now is not null && now.Body != past.Body)
         {
             report.Note($"{one} has changed since: the stored values are the old ones, and new rows use the current function");
@@ -49,7 +54,8 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
     }
 
     protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
-        catalog.StoredRoutines.Functions.Where(function => function.Owner == user).Select(function => ("functions", function.Name));
+        catalog.StoredRoutines.Functions.Where(function => function.Owner == user)
+            .Select(one => one is StoredNotation ? (one.Kind.Name + "s", one.Signature(catalog)) : ("functions", one.Name));
 }
 
 /// <summary>Picodata's procedures.</summary>

@@ -2,7 +2,7 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
 
-/// <summary>Enums, domains and composite types.</summary>
+/// <summary>Enums, domains, ranges and composite types.</summary>
 internal sealed class TypeKindRules : KindRules<UserType>
 {
     protected override ISchemaMembers Members { get; } = new TypeMembers();
@@ -56,6 +56,7 @@ internal sealed class TypeKindRules : KindRules<UserType>
             Name = one.Name,
             Owner = target.Rights.Owner(past.Owner),
             Labels = [.. past.Labels.Select(label => label with { Id = ++next })],
+            Multirange = past.MultirangeFor(one.Name),
             Base = places.StoredType(past.Base),
             DefaultText = places.Text(past.DefaultText),
             Checks = [.. past.Checks.Select(check => new DomainCheck(++next, check.Check with { Text = places.Text(check.Check.Text) }))],

@@ -17,7 +17,9 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         foreach ((CatalogObject one, ObjectWish wish) in roots.All.Where(root => root.Object.Kind == CatalogKind.Schema))
         {
             string name = wish.To.Schema ?? one.OwnName;
-            if (name.StartsWith("pg_", StringComparison.Ordinal) || name == SchemaDef.InformationSchema.Name || restored.ContainsKey(name))
+            bool isReserved = one.OwnName == LargeObjectEntry.Schema ? name != one.OwnName
+                : name.StartsWith("pg_", StringComparison.Ordinal) || name == SchemaDef.InformationSchema.Name;
+            if (isReserved || restored.ContainsKey(name))
             {
                 throw new DbException(SqlStates.ReservedName, $"a restored schema cannot be called {name}");
             }

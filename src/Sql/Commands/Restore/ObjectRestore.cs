@@ -52,6 +52,7 @@ internal sealed class ObjectRestore : IDisposable
         var rights = new RestoredRights(context, places, report, request.Requester);
         new ObjectWriter(context, places, rights, report).Write();
         new LinkedParts(context, places, rights, report).Write(plan.LostParts);
+        rights.WriteLargeObjects();
         rights.WritePrivileges();
         context.Reload();
         NameBrokenTexts(context, Texts(context, plan).Where(text => !older.Contains(Key(text))), report);

@@ -52,7 +52,7 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
             : owner == 0 ? 0
             : UserType.Of(type!) is CompositeType { Relation: not null }
                 ? (type!.IsArray ? CompositeType.RowArrayOid(owner) : CatalogOids.RowType(owner))
-            : owner + (type!.IsArray ? 1u : 0);
+            : owner + (oid - CatalogListing.OwnerOf(type));
     }
 
     /// <summary>The same for an oid that a definition holds, whether it is that of a type or of another object.</summary>
@@ -64,12 +64,16 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
 
     /// <summary>The oids of the objects that an object of the past needs.</summary>
     public IEnumerable<uint> Needs(CatalogObject one) =>
-        one.Uses.Concat(one.Texts.OfType<string>().SelectMany(TextNames.In).SelectMany(Meanings)).Where(oid => oid != 0 && oid != one.Oid)
-            .Distinct();
+        one.Uses.Concat(one.Texts.OfType<string>().SelectMany(TextNames.In).SelectMany(Meanings)).Concat(CastsOf(one))
+            .Where(oid => oid != 0 && oid != one.Oid).Distinct();
 
     /// <summary>A kept text with the names that its objects get.</summary>
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(text))]
     public string? Text(string? text) => text is null ? null : TextNames.Exchange(text, Follow);
+
+    /// <summary>No text names a cast, so the casts of a type come with it.</summary>
+    private IEnumerable<uint> CastsOf(CatalogObject one) => one.Definition is not UserType type ? []
+        : texts.StoredNotations.OfType<StoredCast>().Where(cast => cast.References.Contains(type.Type.Oid)).Select(cast => cast.Oid);
 
     private TextName Follow(TextName name)
     {
@@ -81,9 +85,13 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
         }
 
         // the name of an array type is that of its elements after an underscore
-        string prefix = name.Name == moved.Past.OwnName ? "" : "_";
+        (string was, string now) = moved.Past.Definition is RangeType { Row: var range }
+            && (name.Name == range.Multirange || name.Name == "_" + range.Multirange)
+                ? (range.Multirange, range.MultirangeFor(moved.Name))
+                : (moved.Past.OwnName, moved.Name);
+        string prefix = name.Name == was ? "" : "_";
         bool isBare = name.Schema is null && moved.Schema.Name == "public";
-        return name with { Schema = isBare ? null : moved.Schema.Name, Name = prefix + moved.Name };
+        return name with { Schema = isBare ? null : moved.Schema.Name, Name = prefix + now };
     }
 
     /// <summary>A function's name stands for all its overloads, and for a cast to the type of that name.</summary>
@@ -98,8 +106,8 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
         {
             NameKind.Relation => [texts.RelationIn(schema.Oid, name.Name)?.Oid ?? 0],
             NameKind.Type => [CatalogListing.OwnerOf(texts.TypeIn(schema.Oid, name.Name) ?? texts.TypeIn(schema.Oid, name.Name[1..]))],
-            _ => texts.StoredRoutines.Named(schema.Oid, name.Name).Select(function => function.Oid)
-                .DefaultIfEmpty(texts.Types.Find(schema.Oid, name.Name)?.Type.Oid ?? 0),
+            _ => texts.StoredRoutines.Named(name.Kind, schema.Oid, name.Name).Select(function => function.Oid)
+                .DefaultIfEmpty(texts.Types.Find(schema.Oid, name.Name)?.Whole.Type.Oid ?? 0),
         };
     }
 }

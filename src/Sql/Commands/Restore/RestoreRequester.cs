@@ -54,7 +54,7 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
     {
         foreach (CatalogObject one in CatalogListing.In(state, database))
         {
-            if (one.Owner is { } owner && !ActsFor(owner))
+            if (one.Owner is { } owner && !ActsFor(owner) && !HoldsLargeObjects(one))
             {
                 return $"{one} belongs to {state.Users.Find(owner)?.Name ?? "another user"}";
             }
@@ -68,6 +68,10 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
 
         return null;
     }
+
+    /// <summary>These belong to admin in every database. The objects in them keep their owners, so a restore lends no right.</summary>
+    private static bool HoldsLargeObjects(CatalogObject one) =>
+        one.Definition is SchemaDef { Name: LargeObjectEntry.Schema } or (Relation { Schema: LargeObjectEntry.Schema } and not ViewDef);
 
     private static DbException Denied(string message) =>
         new(SqlStates.InsufficientPrivilege, message, hint: "the administrator can restore any database with `picodata restore`");
@@ -86,6 +90,6 @@ internal sealed class RestoreRequester(CatalogState present, uint id)
         HashSet<uint> tables = [.. CatalogListing.In(past, source).Where(one => one.Kind == CatalogKind.Table).Select(one => one.Oid)];
         return (now.FindDatabase(source.Oid) is { } same && same.Name == source.Name && !ActsFor(same.Owner))
             || CatalogListing.Of(present).Any(one => one.Kind == CatalogKind.Table && tables.Contains(one.Oid)
-                && !(ActsFor(one.Owner!.Value) && ActsFor(now.FindDatabase(one.Schema!.Database)!.Owner)));
+                && !((ActsFor(one.Owner!.Value) || HoldsLargeObjects(one)) && ActsFor(now.FindDatabase(one.Schema!.Database)!.Owner)));
     }
 }

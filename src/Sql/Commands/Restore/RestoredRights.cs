@@ -23,6 +23,12 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         }
 
         string name = NameOf(id);
+        if (requester is { } user)
+        {
+            report.LeaveOut($"user {name}: it does not exist, so its large objects belong to the user who restores them");
+            return user;
+        }
+
         if (present.Users.Count + created.Count >= UserCatalog.CountMax)
         {
             throw new DbException(
@@ -64,6 +70,18 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         return roles.Length == 0 && policy.Roles.Count > 0
             ? null
             : policy with { Roles = roles, Using = places.Text(policy.Using), Check = places.Text(policy.Check) };
+    }
+
+    /// <summary>The rows of large objects hold the ids of users. A grantee that is gone loses its privileges.</summary>
+    public void WriteLargeObjects()
+    {
+        foreach (RestoredObject one in places.Restored.Where(one => one.Past.Definition is TableDef past && LargeObjectEntry.AreIn(past)))
+        {
+            LargeObjectOwners.Change(context, (TableDef)context.Catalog.RelationIn(one.Schema!.Oid, one.Name)!, entry => new(
+                entry.Oid, Owner(entry.Owner), Present(entry.Readers), Present(entry.Writers)));
+        }
+
+        uint[] Present(IEnumerable<uint> ids) => [.. ids.Select(Find).OfType<uint>()];
     }
 
     /// <summary>

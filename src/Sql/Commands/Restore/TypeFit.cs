@@ -12,6 +12,7 @@ internal static class TypeFit
             past.Labels.All(label => present.Labels.Any(now => now.Text == label.Text && now.Key.AsSpan().SequenceEqual(label.Key))),
         TypeKind.Domain => places.StoredType(past.Base) == present.Base && past.Modifier == present.Modifier
             && (past.IsNotNull || !present.IsNotNull) && present.Checks.All(check => check.Check.IsNotValid || Proves(past, check.Check)),
+        TypeKind.Range => (past.Base, past.Multirange) == (present.Base, present.Multirange),
         _ => past.Attributes.Count <= present.Attributes.Count
             && past.Attributes.Zip(present.Attributes).All(pair => Fits(pair.First, pair.Second, places)),
     };

@@ -22,7 +22,7 @@ internal sealed record NamedTransaction(NamedRecord Record, Transaction Holder, 
 /// 1. Every <see cref="NamedRecord"/> has its locks: from before it is written, or from before the engine's first session, until its deletion is acknowledged.
 /// 2. Only the session that has made one busy writes or deletes its rows.
 /// </summary>
-internal sealed class NamedTransactions(Database database, AdvisoryLocks advisory)
+internal sealed class NamedTransactions(Database database, AdvisoryLocks advisory, Functions.TransactionIds ids)
 {
     public const string LimitParameter = SystemParameter.MostPreparedTransactions;
 
@@ -145,6 +145,7 @@ internal sealed class NamedTransactions(Database database, AdvisoryLocks advisor
         }
 
         named.Holder.EndKept(wasCommitted);
+        ids.EndPrepared(named.Record.Xid, wasCommitted);
         advisory.ReleaseTransaction(named.HolderId, since: 0);
     }
 

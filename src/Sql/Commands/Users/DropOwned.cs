@@ -11,6 +11,7 @@ internal static class DropOwned
         HashSet<uint> roles = ReassignOwned.RolesOf(context, statement.Roles, "drop");
         context.LockWholeCatalog();
         Revoke(context, users, roles);
+        LargeObjectOwners.Revoke(context, roles);
         PolicyDdl.RemoveRoles(context, roles);
         context.Reload();
         CatalogObject[] before = Definitions(context);

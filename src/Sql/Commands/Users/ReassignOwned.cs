@@ -22,6 +22,7 @@ internal static class ReassignOwned
             }
         }
 
+        LargeObjectOwners.Reassign(context, roles, heir);
         foreach (DatabaseDef database in context.Catalog.Namespaces.Databases.Where(database => roles.Contains(database.Owner)).ToArray())
         {
             DatabaseDdl.Alter(context, new AlterDatabaseStatement(database.Name, action));

@@ -124,7 +124,8 @@ internal sealed class UserCommands(
             .Select(other => (other.IsRole ? "roles" : "users", other.Name));
         return
         [
-            .. KindRules.AllOwnedBy(context.Catalog, id).Concat(users).GroupBy(one => one.Kinds, one => one.Name)
+            .. KindRules.AllOwnedBy(context.Catalog, id).Concat(LargeObjectOwners.OwnedBy(context, id)).Concat(users)
+                .GroupBy(one => one.Kinds, one => one.Name)
                 .Select(names => $"owner of {names.Key} {string.Join(", ", names.Order(StringComparer.Ordinal))}"),
         ];
     }

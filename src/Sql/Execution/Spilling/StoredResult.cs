@@ -19,11 +19,14 @@ internal sealed class StoredResult : IDisposable
 
     public int Count => rows.Count;
 
+    public DbException? Failure { get; private set; }
+
     /// <summary>Reading a row may read the disk, and can fail with the errors of a temporary file or with 53200.</summary>
     public ReadOnlySpan<Datum> this[int row] => rows[row];
 
     /// <summary>Reads the remaining rows of a statement. The caller is the first holder.</summary>
-    public static StoredResult Read(RowSource source, ExecutionContext context)
+    /// <param name="keepsFailure">An error about a value ends the rows, and becomes <see cref="Failure"/>.</param>
+    public static StoredResult Read(RowSource source, ExecutionContext context, bool keepsFailure = false)
     {
         var result = new StoredResult(source.Width, context);
         try
@@ -33,6 +36,11 @@ internal sealed class StoredResult : IDisposable
                 result.rows.Add(source.Current);
             }
 
+            return result;
+        }
+        catch (DbException error) when (keepsFailure && error.SqlState[..2] is "21" or "22")
+        {
+            result.Failure = error;
             return result;
         }
         catch

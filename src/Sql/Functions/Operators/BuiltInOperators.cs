@@ -17,13 +17,14 @@ internal static class BuiltInOperators
         MacAddressFunctions.AddOperators(builder);
         MoneyFunctions.AddOperators(builder);
         PointFunctions.AddOperators(builder);
+        ShapeFunctions.AddOperators(builder);
         TextOperators.Add(builder);
         VectorFunctions.AddOperators(builder);
         QueryFunctions.AddOperators(builder);
         DocumentFunctions.AddOperators(builder);
         ArrayOperators.Add(builder);
         PathFunctions.AddOperators(builder);
-        RangeFunctions.AddOperators(builder, byName: false);
+        RangeFunctions.AddOperators(builder);
         JsonOperators.Add(builder);
         ExtensionFunctions.AddOperators(builder);
         return builder.Functions;

@@ -91,15 +91,21 @@ internal sealed class RangeTerms : SearchClass
     private static ulong PointOf(in Datum value)
     {
         const ulong Sign = 1UL << 63;
-        if (value.Kind != DatumKind.Numeric)
+        if (value.Kind is DatumKind.Int or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp)
         {
             return (ulong)value.AsInt ^ Sign;
         }
 
+        // The values of other subtypes share one point, so a search checks every row.
+        if (value.Kind is not (DatumKind.Numeric or DatumKind.Double))
+        {
+            return Sign;
+        }
+
         // Parsing rounds correctly, so it keeps the order. NaN is above all numbers, and adding zero turns -0 into 0.
-        Numeric number = value.AsNumeric;
-        double nearest = !number.IsFinite ? number.Sign * double.PositiveInfinity
-            : double.Parse(number.ToString(), System.Globalization.CultureInfo.InvariantCulture) + 0.0;
+        double nearest = value.Kind == DatumKind.Double ? (double.IsNaN(value.AsDouble) ? double.PositiveInfinity : value.AsDouble + 0.0)
+            : !value.AsNumeric.IsFinite ? value.AsNumeric.Sign * double.PositiveInfinity
+            : double.Parse(value.AsNumeric.ToString(), System.Globalization.CultureInfo.InvariantCulture) + 0.0;
         ulong bits = BitConverter.DoubleToUInt64Bits(nearest);
         return nearest < 0 ? ~bits : bits | Sign;
     }

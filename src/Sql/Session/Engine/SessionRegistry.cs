@@ -11,7 +11,8 @@ namespace Picodata.Sql;
 /// A session ends when its user is dropped, blocked (NOLOGIN) or expires (VALID UNTIL), on any instance.
 /// Each statement also checks its own user (<see cref="Refusal"/>), so nothing depends on how soon an idle session is ended.
 /// </summary>
-internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare clientMemory, TimeProvider time, ILogger log)
+internal sealed class SessionRegistry(
+    CommittedCatalog committed, MemoryShare clientMemory, TransactionIds ids, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
 
@@ -28,6 +29,10 @@ internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare cl
     public ICollection<SqlSession> All => sessions.Values;
 
     public int Count => sessions.Count;
+
+    public TransactionIds Ids => ids;
+
+    public ExportedSnapshots Exports { get; } = new();
 
     /// <summary>Microseconds since 2000-01-01 UTC.</summary>
     private long Now => EvaluationContext.TimestampOf(time.GetUtcNow());

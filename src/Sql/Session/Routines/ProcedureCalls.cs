@@ -99,6 +99,21 @@ internal sealed class ProcedureCalls(
         return UtilityResult.Of("DO");
     }
 
+    public async ValueTask<string> RunAsync(LargeObjectStatement statement)
+    {
+        frame.Settle();
+        transaction.Ensure();
+        await spread.FixMomentAsync().ConfigureAwait(false);
+        _ = await runner.Routines;
+        evaluation.Feature<LargeObjectSession>().Change(statement);
+        return statement.Change switch
+        {
+            LargeObjectChange.Owner => "ALTER LARGE OBJECT",
+            LargeObjectChange.Grant => "GRANT",
+            _ => "REVOKE",
+        };
+    }
+
     /// <summary>Finds the parameters and the columns of a prepared call of a stored procedure.</summary>
     public void Analyze(PreparedStatement prepared)
     {

@@ -202,7 +202,7 @@ internal sealed class RoutineHost(
                     await commands.Value.Cursors.DeclareAsync(
                         declare, planned.Variables!.Source, [], parameters, planned).ConfigureAwait(false));
             case FetchStatement fetch:
-                return InMemory(commands.Value.Cursors.Fetch(fetch));
+                return InMemory(await commands.Value.Cursors.FetchAsync(fetch).ConfigureAwait(false));
             case CreateTableStatement { AsQuery: { } query, ViewText: null } create:
                 return UtilityResult.Of(
                     await commands.Value.Ddl.Tables.CreateAsAsync(create, query, planned.Variables, parameters).ConfigureAwait(false));

@@ -117,7 +117,8 @@ internal sealed class StatementRunner(
         {
             while (sent < maxRows && portal.At < kept.Count)
             {
-                output.Row(kept[portal.At++]);
+                Datum[] row = kept[portal.At++];
+                output.Row(portal.Parts?.Fetched is { } late ? (await late.ComputeAsync([row], keeps: true, this, transaction))[0] : row);
                 sent++;
                 if (output.PendingBytes > ICommandOutput.FlushAt)
                 {
@@ -137,6 +138,11 @@ internal sealed class StatementRunner(
                     await FlushAsync(output);
                 }
             }
+        }
+
+        if (sent < maxRows && portal.Parts?.Failure is { } failure)
+        {
+            throw failure;
         }
 
         // PostgreSQL also suspends when the limit equals the number of remaining rows.
@@ -243,6 +249,14 @@ internal sealed class StatementRunner(
     }
 
     public Resumed<ExecutionContext> BeginBatchAsync(CachedPlan plan) => new(OpenBatchAsync(plan), threads);
+
+    /// <summary>Begins a statement that reads no table, and evaluates expressions of a plan that has run.</summary>
+    public Resumed<ExecutionContext> BeginBesideAsync(CachedPlan plan) => ComputeAsync(() =>
+    {
+        var context = new ExecutionContext(BeginStatement(), evaluation, frame.Memory);
+        PrepareCalls(plan, context);
+        return context;
+    });
 
     public Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode, bool reads) =>
         new(OpenOnTableAsync(find, mode, reads), threads);

@@ -7,7 +7,10 @@ using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
-/// <summary>Runs DECLARE, FETCH, MOVE and CLOSE. DECLARE computes and stores all rows of the cursor.</summary>
+/// <summary>
+/// Runs DECLARE, FETCH, MOVE and CLOSE. DECLARE stores all rows of the cursor. Side effects and errors of its
+/// columns wait for the FETCH that reaches their row.
+/// </summary>
 internal sealed class CursorCommands(
     SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, SessionPlans plans, StatementRunner runner,
     Portals portals)
@@ -45,23 +48,28 @@ internal sealed class CursorCommands(
         }
 
         using OpenStatement open = await runner.StartAsync(planned, parameters);
-        using StoredResult rows = StoredResult.Read(open.Rows!, open.Context);
-        open.Complete();
-        var keys = new CursorKeys(((BoundQuery)open.Plan.Bound).CursorTables, rows);
-        ResultColumn[] columns = [.. open.Plan.Columns!.SkipLast(keys.Width)];
+        var query = (BoundQuery)open.Plan.Bound;
+
+        // A failed statement must leave nothing behind that would have to be rolled back.
+        bool keepsFailure = !declare.IsHold && inBody is null && !open.Plan.CallsRoutines && open.Context.Spread is null;
+        using StoredResult rows = StoredResult.Read(open.Rows!, open.Context, keepsFailure);
+        open.Close();
+        var keys = new CursorKeys(query.CursorTables, rows);
+        int width = open.Plan.Columns!.Count - keys.Width;
+        ResultColumn[] columns = [.. open.Plan.Columns!.Take(query.CursorOutputs?.Count ?? width)];
         var prepared = new PreparedStatement("", sql, planned) { Columns = columns, IsOfCursor = true };
         var cursor = new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
         {
             Stamp = transaction.Stamp,
             IsCursor = true,
-            Keys = keys,
+            Parts = new CursorParts(keys, query.CursorOutputs is { } outputs ? new FetchedColumns(open.Plan, outputs) : null, rows.Failure),
             IsHold = declare.IsHold,
             IsBinary = declare.IsBinary,
             IsScroll = declare.IsScroll,
             CreatedAt = evaluation.StatementTimestamp,
             State = PortalState.Running,
         };
-        portals.Add(cursor, new ResultRange(rows, columns.Length));
+        portals.Add(cursor, new ResultRange(rows, width));
         return "DECLARE CURSOR";
     }
 
@@ -76,22 +84,31 @@ internal sealed class CursorCommands(
         return "CLOSE CURSOR";
     }
 
-    /// <summary>As <see cref="Fetch"/>, and first starts the query of a portal that the client has bound but not executed.</summary>
+    /// <summary>It first starts the query of a portal that the client has bound but not executed.</summary>
     public async ValueTask<UtilityResult> FetchAsync(FetchStatement fetch)
     {
-        Portal portal = portals.FindCursor(fetch.Cursor);
-        if (portal is { State: PortalState.New, Statement.Planned.Statement: QueryStatement } && frame.Call is null)
+        Portal cursor = portals.FindCursor(fetch.Cursor);
+        if (cursor is { State: PortalState.New, Statement.Planned.Statement: QueryStatement } && frame.Call is null)
         {
-            portal.State = PortalState.Running;
-            portals.Attach(portal, await runner.StartAsync(portal.Statement.Planned, portal.Parameters));
+            cursor.State = PortalState.Running;
+            portals.Attach(cursor, await runner.StartAsync(cursor.Statement.Planned, cursor.Parameters));
         }
 
-        return Fetch(fetch);
+        CursorMove move = Move(cursor, fetch);
+        IReadOnlyList<Datum[]> rows = fetch.IsMove && cursor.Parts?.Fetched is null ? [] : move.RowsOf(cursor.Kept ?? []);
+        if (cursor.Parts?.Fetched is { } late)
+        {
+            rows = await late.ComputeAsync(rows, keeps: !fetch.IsMove, runner, transaction);
+        }
+
+        return fetch.IsMove ? UtilityResult.Of($"MOVE {move.Count}") : new UtilityResult($"FETCH {move.Count}", cursor.Columns, rows);
     }
 
-    public UtilityResult Fetch(FetchStatement fetch)
+    /// <summary>The columns that FETCH returns; null for MOVE, and when the cursor does not exist.</summary>
+    public IReadOnlyList<ResultColumn>? ColumnsOf(FetchStatement fetch) => fetch.IsMove ? null : portals.TryFind(fetch.Cursor)?.Columns;
+
+    private CursorMove Move(Portal cursor, FetchStatement fetch)
     {
-        Portal cursor = portals.FindCursor(fetch.Cursor);
         if (cursor.State == PortalState.New)
         {
             throw Refusals.Unsupported($"FETCH or MOVE in portal \"{cursor.Name}\" before its first Execute message", hint: null);
@@ -111,12 +128,13 @@ internal sealed class CursorCommands(
         }
 
         CursorMove move = CursorMove.Of(fetch, rows.Count, cursor.At);
-        cursor.At = move.At;
-        return fetch.IsMove
-            ? UtilityResult.Of($"MOVE {move.Count}")
-            : new UtilityResult($"FETCH {move.Count}", cursor.Columns, move.RowsOf(rows));
-    }
+        bool countsFromEnd = fetch is { Direction: FetchDirection.Last } or { Direction: FetchDirection.Absolute, Count: < 0 };
+        if (cursor.Parts?.Failure is { } failure && (move.At > rows.Count || countsFromEnd))
+        {
+            throw failure;
+        }
 
-    /// <summary>The columns that FETCH returns; null for MOVE, and when the cursor does not exist.</summary>
-    public IReadOnlyList<ResultColumn>? ColumnsOf(FetchStatement fetch) => fetch.IsMove ? null : portals.TryFind(fetch.Cursor)?.Columns;
+        cursor.At = move.At;
+        return move;
+    }
 }

@@ -7,6 +7,11 @@ namespace Picodata.Sql;
 
 internal enum PortalState { New, Running, Done }
 
+/// <summary>What a cursor keeps beside its rows.</summary>
+/// <param name="Fetched">Null when the rows are kept as the client gets them.</param>
+/// <param name="Failure">The error of the row after the last kept one. It is raised when the cursor gets there.</param>
+internal sealed record CursorParts(CursorKeys Keys, FetchedColumns? Fetched, DbException? Failure);
+
 /// <summary>A bound statement that gives its rows in steps; also a cursor of DECLARE.</summary>
 internal sealed class Portal(string name, PreparedStatement statement, Datum[] parameters, IReadOnlyList<short> formats) : IPortal
 {
@@ -49,7 +54,8 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
 
     public bool IsCursor { get; init; }
 
-    public CursorKeys? Keys { get; init; }
+    /// <summary>Null for a portal that DECLARE has not made.</summary>
+    public CursorParts? Parts { get; init; }
 
     public bool IsHold { get; init; }
 

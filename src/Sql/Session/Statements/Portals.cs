@@ -22,8 +22,10 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
 
     public Portal? TryFind(string name) => byName.GetValueOrDefault(name);
 
-    public Portal Find(string name) => byName.GetValueOrDefault(name)
-        ?? throw new DbException(SqlStates.InvalidCursorName, $"portal \"{name}\" does not exist");
+    /// <summary>An error closes the portal that was running. Its client then learns that the transaction has failed.</summary>
+    public Portal Find(string name) => byName.GetValueOrDefault(name) ?? throw (transaction.IsFailed && name.Length > 0
+        ? TransactionControl.Aborted(transaction)
+        : new DbException(SqlStates.InvalidCursorName, $"portal \"{name}\" does not exist"));
 
     public Portal FindCursor(string name) =>
         byName.GetValueOrDefault(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");

@@ -76,6 +76,7 @@ internal sealed class SettingCommands(
         "transaction_isolation" => transaction.Modes.IsolationName,
         "transaction_read_only" => transaction.IsReadOnly ? "on" : "off",
         "transaction_deferrable" => transaction.Modes.IsDeferrable ? "on" : "off",
+        "lc_collate" => SystemViews.CollationRows.LibcNameOf(transaction.Catalog.Catalog.Database.Collation),
         NamedTransactions.LimitParameter or "max_connections" => engine.Parameter(name).AsInt.ToString(CultureInfo.InvariantCulture),
         _ => settings.Show(name),
     };

@@ -8,6 +8,9 @@ internal sealed class CatalogChanges
     /// <summary>The catalog as the transaction has loaded it for itself; null when it must be loaded again.</summary>
     public CatalogState? Own { get; set => (field, Latest) = (value, value ?? Latest); }
 
+    /// <summary>The transaction has made sure that the members of the cluster allow its changes.</summary>
+    public bool HasCheckedMembers { get; set; }
+
     /// <summary>The last value of <see cref="Own"/> that was not null. It may be outdated.</summary>
     public CatalogState? Latest { get; private set; }
 

@@ -161,10 +161,13 @@ internal sealed class TransactionControl(
     {
         if (transaction.IsFailed && !EndsFailedBlock(statement) && statement is not EmptyStatement)
         {
-            throw transaction.TakeLoss() ?? new DbException(
-                SqlStates.InFailedSqlTransaction, "current transaction is aborted, commands ignored until end of transaction block");
+            throw Aborted(transaction);
         }
     }
+
+    /// <summary>The error of a statement in a transaction that has failed.</summary>
+    public static DbException Aborted(SessionTransaction failed) => failed.TakeLoss() ?? new DbException(
+        SqlStates.InFailedSqlTransaction, "current transaction is aborted, commands ignored until end of transaction block");
 
     public void RequireNotLost()
     {

@@ -15,7 +15,23 @@ internal sealed class SessionFacts(
 
     public string Database => login.Options.Database;
 
-    public long TransactionId => (Connection.ProcessId * 1_000_000L) + transaction.Number;
+    public long TransactionId
+    {
+        get
+        {
+            evaluation.RequireHome();
+            return transaction.Identity.Id;
+        }
+    }
+
+    public bool NeedsTransactionId
+    {
+        get
+        {
+            evaluation.RequireHome();
+            return transaction.Identity.HasId || transaction.Storage?.HasWrites == true || transaction.Elsewhere?.HasWrites == true;
+        }
+    }
 
     public string? RemoteAddress => Connection.Options.RemoteAddress;
 

@@ -17,8 +17,11 @@ internal class ArrayCodec(SqlType type, TypeCodec element) : TypeCodec(type)
 
     private protected TypeCodec Element { get; } = element;
 
+    /// <summary>The text of a box has commas outside its parentheses, so semicolons separate boxes.</summary>
+    private readonly char delimiter = element.Type == SqlType.Box ? ';' : ',';
+
     public override Datum ParseText(string text, TypeContext context) =>
-        Datum.Array(new ArrayTextReader(text, Element, context).Read());
+        Datum.Array(new ArrayTextReader(text, Element, delimiter, context).Read());
 
     public override string ToText(in Datum value, TypeContext context)
     {
@@ -45,7 +48,7 @@ internal class ArrayCodec(SqlType type, TypeCodec element) : TypeCodec(type)
         int length = array.Lengths.Length == 0 ? 0 : array.Lengths[dimension];
         for (int i = 0; i < length; i++)
         {
-            text.Append(i > 0 ? "," : "");
+            text.Append(delimiter, i > 0 ? 1 : 0);
             if (dimension + 1 < array.Lengths.Length)
             {
                 AppendDimension(text, array, dimension + 1, ref next, context);
@@ -69,7 +72,8 @@ internal class ArrayCodec(SqlType type, TypeCodec element) : TypeCodec(type)
 
         string element = Element.ToText(value, context);
         LargeText.Require((long)text.Length + element.Length + element.AsSpan().CountAny('"', '\\'));
-        if (element.Length > 0 && element.AsSpan().IndexOfAny(" \t\n\r\v\f{}\",\\") < 0 && !element.Equals("null", StringComparison.OrdinalIgnoreCase))
+        if (element.Length > 0 && element.AsSpan().IndexOfAny(" \t\n\r\v\f{}\"\\") < 0 && !element.Contains(delimiter)
+            && !element.Equals("null", StringComparison.OrdinalIgnoreCase))
         {
             text.Append(element);
             return;
@@ -215,7 +219,7 @@ internal sealed class VectorCodec(SqlType type, TypeCodec element) : ArrayCodec(
 }
 
 /// <summary>Reads the text form of an array.</summary>
-internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContext context)
+internal sealed class ArrayTextReader(string text, TypeCodec element, char delimiter, TypeContext context)
 {
     private readonly List<Datum> elements = [];
     private readonly List<int> lengths = [];
@@ -329,7 +333,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
 
             count++;
             SkipBlanks();
-            if (at < text.Length && text[at] == ',')
+            if (at < text.Length && text[at] == delimiter)
             {
                 at++;
                 continue;
@@ -368,7 +372,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
         var value = new StringBuilder();
         bool quoted = false;
         int kept = 0, start = at;
-        for (; at < text.Length && text[at] is not (',' or '}'); at++)
+        for (; at < text.Length && text[at] != delimiter && text[at] != '}'; at++)
         {
             switch (text[at])
             {
@@ -526,7 +530,9 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
 
     /// <summary>Type of a record's field: the one that it has by its shape, else the likeliest.</summary>
     internal static SqlType TypeOf(in Datum record, int field) =>
-        record.Shape is { } shape && shape.Types[field].Kind == record.AsRecord[field].Kind ? shape.Types[field] : TypeOf(record.AsRecord[field]);
+        record.Shape?.Types[field] is { } type && (type.Kind == record.AsRecord[field].Kind || type == SqlType.Void)
+            ? type
+            : TypeOf(record.AsRecord[field]);
 
     internal static SqlType TypeOf(in Datum value) => value.Kind switch
     {

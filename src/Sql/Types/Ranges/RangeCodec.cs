@@ -62,7 +62,9 @@ internal sealed class RangeCodec(SqlType type, RangeFamily family) : CustomCodec
         string Print(RangeBound bound)
         {
             string text = bound.IsInfinite ? "" : Subtype.ToText(bound.Value, context);
-            return text.Contains(' ') ? $"\"{text}\"" : text;
+            return bound.IsInfinite || (text.Length > 0 && text.AsSpan().IndexOfAny(" \t\n\r\v\f\"\\()[],") < 0)
+                ? text
+                : $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
         }
     }
 

@@ -2,6 +2,12 @@ using Picodata.Core;
 
 namespace Picodata.Sql.Types;
 
+/// <summary>A range or a multirange that the catalog defines.</summary>
+internal interface IRangeType
+{
+    RangeFamily Family { get; }
+}
+
 /// <summary>A range type, the type of its values and its multirange.</summary>
 internal sealed record RangeFamily(SqlType Range, SqlType Subtype, SqlType Multirange)
 {
@@ -16,7 +22,9 @@ internal sealed record RangeFamily(SqlType Range, SqlType Subtype, SqlType Multi
     ];
 
     /// <summary>Of a range or a multirange; null for other types.</summary>
-    public static RangeFamily? Of(SqlType type) => Array.Find(All, family => family.Range == type || family.Multirange == type);
+    public static RangeFamily? Of(SqlType type) => type.Definition is IRangeType defined
+        ? defined.Family
+        : Array.Find(All, family => family.Range == type || family.Multirange == type);
 
     /// <summary>One part, or none when nothing lies between the bounds. 22000 when they are in the wrong order.</summary>
     public RangePart[] Between(RangeBound lower, RangeBound upper)
@@ -30,9 +38,14 @@ internal sealed record RangeFamily(SqlType Range, SqlType Subtype, SqlType Multi
         return lower < upper ? [new RangePart(lower, upper)] : [];
     }
 
-    /// <summary>Among integers and days, after a value is before the next one.</summary>
+    /// <summary>Among integers and days, after a value is before the next one. A user's range keeps its bounds as they are.</summary>
     private RangeBound Canonical(RangeBound bound)
     {
+        if (Range.IsUserDefined)
+        {
+            return bound;
+        }
+
         if (bound.Value.Kind == DatumKind.Int)
         {
             Int128 next = (Int128)bound.Value.AsInt + (bound.IsAfter ? 1 : 0);

@@ -45,6 +45,11 @@ public sealed class SchemaRestoreTests
         CREATE FUNCTION app.everything() RETURNS SETOF app.orders LANGUAGE sql SET search_path = app AS 'SELECT * FROM orders';
         CREATE FUNCTION app.later(a app.state, b app.state) RETURNS app.state LANGUAGE sql AS 'SELECT greatest(a, b)';
         CREATE AGGREGATE app.latest(app.state) (SFUNC = app.later, STYPE = app.state, INITCOND = 'new');
+        CREATE OPERATOR app.>>> (LEFTARG = app.state, RIGHTARG = app.state, FUNCTION = app.later);
+        CREATE FUNCTION app.rank(s app.state) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT length(s::text)';
+        CREATE CAST (app.state AS int) WITH FUNCTION app.rank(app.state); CREATE TYPE app.span AS RANGE (SUBTYPE = float8);
+        CREATE VIEW app.noted AS SELECT (state OPERATOR(app.>>>) 'done')::int AS rank, app.span_multirange(app.span(id, 2)) AS spans
+            FROM app.orders WHERE id = 1;
         CREATE PROCEDURE app.forget(int) AS $$DELETE FROM app.log WHERE id = $1$$;
         ALTER TABLE app.orders OWNER TO keeper; ALTER TABLE app.orders ENABLE ROW LEVEL SECURITY;
         CREATE POLICY seen ON app.orders TO reader USING (state IN (SELECT state FROM app.by_state));
@@ -76,11 +81,12 @@ public sealed class SchemaRestoreTests
     {
         await using ObjectBench cluster = await OpenAsync($"{Users}; ALTER ROLE keeper CREATEDB");
         await cluster.RunAsync("CREATE DATABASE shop OWNER keeper");
-        await cluster.RunAsync($"SET ROLE keeper; {Shop}; RESET ROLE", "shop");
+        await cluster.RunAsync($"SET ROLE keeper; {Shop}; SELECT lo_from_bytea(77, 'text'); RESET ROLE", "shop");
         cluster.Backup();
         cluster.Requester = uint.Parse(await cluster.RunAsync("SELECT id FROM _pico_user WHERE name = 'keeper'"), null);
         Assert.Empty((await cluster.RestoreAsync(Database("shop", "twin"))).LeftOut);
         Assert.Equal(await cluster.RunAsync(Definitions, "shop"), await cluster.RunAsync(Definitions, "twin"));
+        Assert.Equal("text", await cluster.RunAsync("SET ROLE keeper; SELECT encode(lo_get(77), 'escape')", "twin"));
     }
 
     [Fact]
@@ -111,6 +117,7 @@ public sealed class SchemaRestoreTests
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}; CREATE ROLE heir");
         await cluster.RunAsync("CREATE DATABASE other");
         IEnumerable<CatalogObject> wholes = cluster.Bench.Engine.CatalogObjects.Where(one => one.Kind.Scope == KindScope.Whole);
+        wholes = wholes.Where(one => one.Kind != CatalogKind.Cast); // a cast has no owner
         foreach (CatalogObject one in wholes.Where(one => one.Name.StartsWith("app") || one.Name == "other").DistinctBy(one => one.Kind))
         {
             await cluster.RunAsync($"ALTER {one.Kind.Word} {one.Name} OWNER TO heir");
@@ -163,6 +170,20 @@ public sealed class SchemaRestoreTests
     }
 
     [Fact]
+    public async Task Large_objects_keep_their_owners_and_readers_in_a_cluster_whose_users_have_other_ids()
+    {
+        await using ObjectBench source = await OpenAsync($"{Users}; SELECT lo_from_bytea(77, 'text')");
+        await source.RunAsync("ALTER LARGE OBJECT 77 OWNER TO keeper; GRANT SELECT ON LARGE OBJECT 77 TO reader");
+        await using ObjectBench cluster = await OpenAsync($"CREATE ROLE first; {Users}");
+        cluster.Backup(source.Bench);
+        Assert.Empty((await cluster.RestoreAsync(Database("picodata", "shop"))).LeftOut);
+
+        Assert.Equal("keeper", await cluster.RunAsync("SELECT lomowner::regrole FROM pg_largeobject_metadata", "shop"));
+        Assert.Equal("text", await cluster.RunAsync("SET ROLE reader; SELECT encode(lo_get(77), 'escape')", "shop"));
+        Assert.Equal(SqlStates.InsufficientPrivilege, await cluster.StateAsync("SET ROLE first; SELECT lo_get(77)", "shop"));
+    }
+
+    [Fact]
     public async Task An_undrop_of_a_schema_names_the_columns_that_other_tables_lost()
     {
         await using ObjectBench cluster = await OpenAsync(
@@ -200,6 +221,7 @@ public sealed class SchemaRestoreTests
         Assert.Equal("", await cluster.RunAsync($"CALL {app}.forget(1); SELECT what FROM {app}.log", database));
         Assert.Equal(SqlStates.UniqueViolation, await cluster.StateAsync($"INSERT INTO {app}.orders (name) VALUES ('a')", database));
         Assert.Equal(SqlStates.CheckViolation, await cluster.StateAsync($"INSERT INTO {app}.orders (name, n) VALUES ('c', 0)", database));
+        Assert.Equal("4|{[1,2)}", await cluster.RunAsync($"SELECT * FROM {app}.noted", database));
         Assert.Equal("1|open", await cluster.RunAsync($"SELECT * FROM {app}.open", database));
         Assert.Equal("1", await cluster.RunAsync($"SET ROLE reader; SELECT id FROM {app}.orders", database));
         Assert.Equal("2", await cluster.RunAsync($"RESET ROLE; SELECT at FROM {app}.events_rest", database));

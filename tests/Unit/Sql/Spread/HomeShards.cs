@@ -101,6 +101,10 @@ internal sealed class HomeShards(Database database) : IShards
 
     private sealed class Part(HomeShards owner, Transaction home) : IShardedTransaction
     {
+        public ExportedViews ExportViews(long number) => new(number, [], Task.CompletedTask);
+
+        public ValueTask ImportViewsAsync(ExportedViews views, CancellationToken cancel) => default;
+
         public bool HasWrites => false;
 
         private readonly Stack<IReadOnlyList<ShardAccess>?> suspended = [];

@@ -29,7 +29,7 @@ public sealed class AccessRulesTests
         Assert.DoesNotContain(AccessRules.All, rule => !asked.Contains(rule.Command));
         Assert.Equal(
             AccessRules.All.Where(rule => rule.Class != AccessClass.Universe).Select(rule => $"{rule.Command} {rule.Class}").Order(StringComparer.Ordinal),
-            RightsTable.Lines.Select(line => line.Rule).Distinct().Order(StringComparer.Ordinal));
+            RightsTable.Lines.Select(line => line.Rule).Except(["LargeObject"]).Order(StringComparer.Ordinal));
     }
 
     [Fact]

@@ -9,11 +9,13 @@ internal static class RightsTable
         "create table t (a int primary key, b int); create index t_b on t (b); insert into t values (1, 1); create view v as select a, b from t; create sequence s; " +
         "create function noted() returns trigger language plpgsql as $$ begin return null; end $$; create trigger noted after insert on v execute function noted(); " +
         "create procedure p(int) language sql as $$ delete from t where a = $1 $$; create type e as enum ('a'); " +
-        "create user x; create role r; create extension hstore; create materialized view m as select 1 as a";
+        "create user x; create role r; create extension hstore; create materialized view m as select 1 as a; " +
+        "create operator === (leftarg = int, rightarg = int, function = int4eq); create cast (e as bigint) with inout; " +
+        "create type span as range (subtype = float8); select lo_from_bytea(77, 'a')";
 
     private const string Drops =
-        "drop view v; drop function noted; drop table t; drop sequence s; drop procedure p; drop type e; drop user x; drop role r; " +
-        "drop extension hstore; drop materialized view m";
+        "drop view v; drop function noted; drop table t; drop sequence s; drop procedure p; drop type e cascade; drop user x; drop role r; " +
+        "drop extension hstore; drop materialized view m; drop operator === (int, int); drop type span; select lo_unlink(77)";
 
     private const string InsufficientPrivilege = "42501", NotInPrerequisiteState = "55000";
 
@@ -132,7 +134,7 @@ internal static class RightsTable
     private static string Grants(string verb, string direction, string who) => string.Join(
         "; ",
         [
-            $"{verb} all on table m {direction} {who}",
+            $"{verb} all on table m {direction} {who}", $"{verb} all on large object 77 {direction} {who}",
             $"{verb} all on table t {direction} {who}", $"{verb} all on table v {direction} {who}", $"{verb} all on sequence s {direction} {who}", $"{verb} all on procedure p {direction} {who}",
             $"{verb} alter on user x {direction} {who}", $"{verb} drop on user x {direction} {who}", $"{verb} alter on role r {direction} {who}", $"{verb} drop on role r {direction} {who}",
             Creates(verb, direction, who),

@@ -108,7 +108,7 @@ internal sealed class NeededLocks
     {
         NameKind.Relation => [catalog.RelationIn(schema, name.Name)?.Oid ?? 0],
         NameKind.Type => [CatalogListing.OwnerOf(catalog.TypeIn(schema, name.Name) ?? catalog.TypeIn(schema, name.Name[1..]))],
-        _ => catalog.StoredRoutines.Named(schema, name.Name).Select(one => one.Oid)
+        _ => catalog.StoredRoutines.Named(name.Kind, schema, name.Name).Select(one => one.Oid)
             .Append(catalog.Types.Find(schema, name.Name)?.Type.Oid ?? 0),
     };
 

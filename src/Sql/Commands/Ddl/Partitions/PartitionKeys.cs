@@ -35,6 +35,11 @@ internal static class PartitionKeys
         foreach ((IndexItem item, BoundExpression part) in clause.Keys.Zip(IndexExpressions.Bind(context.Catalog, table, key).Keys))
         {
             CheckPart(table, clause.Method, part, item.Position);
+            if (clause.Method == "range" && item.Collation is null or "default"
+                && Collations.LocaleOf(context.Catalog, part.Type, Collations.Derive(part)) is not null)
+            {
+                context.Notice(SqlStates.SuccessfulCompletion, "the bounds of partitions are compared by code points, not by collation");
+            }
         }
 
         return key;

@@ -14,6 +14,12 @@ internal static class AggregateDdl
     public static StoredAggregate Define(DdlContext context, StoredFunction signature, AggregateOptions options)
     {
         CatalogSnapshot catalog = context.Catalog;
+        if (signature.InputOids.Select(oid => StoredFunction.TypeOf(catalog, oid))
+            .FirstOrDefault(type => PolymorphicTypes.IsRange(type) || type == SqlType.AnyEnum) is { } open)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"an aggregate over {open.Name} is not supported", hint: "name the type");
+        }
+
         var aggregate = new StoredAggregate(signature)
         {
             Body = "aggregate_dummy",
@@ -52,9 +58,9 @@ internal static class AggregateDdl
     private static SqlType StateType(CatalogSnapshot catalog, StoredFunction signature, AggregateOptions options)
     {
         SqlType state = TypeNames.Declared(options.StateType ?? throw Invalid("aggregate stype must be specified"), catalog).Type;
-        if (CallCandidate.IsPolymorphic(state))
+        if (PolymorphicTypes.IsPolymorphic(state))
         {
-            return FamilyOf(catalog, signature).Contains(IsCompatible(state))
+            return FamilyOf(catalog, signature).Contains(PolymorphicTypes.IsCompatible(state))
                 ? state
                 : throw Invalid("cannot determine transition data type");
         }
@@ -69,9 +75,8 @@ internal static class AggregateDdl
 
     /// <summary>For each polymorphic input: whether it is of the anycompatible family.</summary>
     private static IEnumerable<bool> FamilyOf(CatalogSnapshot catalog, StoredFunction signature) =>
-        signature.InputOids.Select(oid => StoredFunction.TypeOf(catalog, oid)).Where(CallCandidate.IsPolymorphic).Select(IsCompatible);
-
-    private static bool IsCompatible(SqlType type) => type == SqlType.AnyCompatible || type == SqlType.AnyCompatibleArray;
+        signature.InputOids.Select(oid => StoredFunction.TypeOf(catalog, oid))
+            .Where(PolymorphicTypes.IsPolymorphic).Select(PolymorphicTypes.IsCompatible);
 
     /// <summary>Returns the type of the result for these inputs.</summary>
     private static SqlType Check(DdlContext context, StoredAggregate aggregate, SqlType[] inputs)
@@ -156,14 +161,7 @@ internal static class AggregateDdl
             ? FunctionTable.BuiltIn.Named(name.Name).Where(function => function.Kind is FunctionKind.Scalar or FunctionKind.Set)
                 .Select(function => (function, (StoredFunction?)null))
             : catalog.StoredRoutines.Named(schema.Oid, name.Name).Where(function => function.Kind == CatalogKind.Function)
-                .Select(function => (SignatureOf(catalog, function), (StoredFunction?)function)));
-
-    private static FunctionDef SignatureOf(CatalogSnapshot catalog, StoredFunction function) => new()
-    {
-        Name = function.Name,
-        Parameters = [.. function.InputOids.Select(oid => DomainType.BaseOf(StoredFunction.TypeOf(catalog, oid)))],
-        Result = SqlType.Void,
-    };
+                .Select(function => (CallCandidate.SignatureOf(catalog, function), (StoredFunction?)function)));
 
     private static DbException Invalid(string message) => new(SqlStates.InvalidFunctionDefinition, message);
 }

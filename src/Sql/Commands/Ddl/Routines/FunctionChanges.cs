@@ -92,7 +92,7 @@ internal static class FunctionChanges
             }
             else
             {
-                context.Notice(SqlStates.SuccessfulCompletion, $"{Word(statement.Kind)} {name}({string.Join(',', types?.Select(type => type.Name) ?? [])}) does not exist, skipping");
+                context.Notice(SqlStates.SuccessfulCompletion, $"{statement.Kind.Word()} {name}({string.Join(',', types?.Select(type => type.Name) ?? [])}) does not exist, skipping");
             }
 
             context.Reload();
@@ -130,7 +130,7 @@ internal static class FunctionChanges
 
     /// <summary>The functions whose rows hold one of these oids, each with the way to drop it.</summary>
     private static IEnumerable<(string What, Action Drop)> Referring(DdlContext context, params uint[] oids) =>
-        from function in context.Catalog.StoredFunctions
+        from function in context.Catalog.StoredFunctions.Concat(context.Catalog.StoredNotations)
         where function.References.Any(oids.Contains)
         select ($"{function.Kind} {function.Signature(context.Catalog)}", (Action)(() => Drop(context, function, isCascade: true)));
 
@@ -158,18 +158,16 @@ internal static class FunctionChanges
         {
             [] => null,
             [var only] => IsOf(kind, only) ? only : throw new DbException(SqlStates.WrongObjectType, $"{only.Signature(context.Catalog)} is not {WordWithArticle(kind)}"),
-            _ => throw new DbException(SqlStates.AmbiguousFunction, $"{Word(kind)} name \"{name}\" is not unique", hint: $"Specify the argument list to select the {Word(kind)} unambiguously."),
+            _ => throw new DbException(SqlStates.AmbiguousFunction, $"{kind.Word()} name \"{name}\" is not unique", hint: $"Specify the argument list to select the {kind.Word()} unambiguously."),
         };
     }
 
     private static bool IsOf(ObjectKind kind, StoredFunction function) => kind == ObjectKind.Aggregate ? function is StoredAggregate
         : kind == ObjectKind.Routine || function.IsProcedure == (kind == ObjectKind.Procedure);
 
-    private static string WordWithArticle(ObjectKind kind) => (kind == ObjectKind.Aggregate ? "an " : "a ") + Word(kind);
+    private static string WordWithArticle(ObjectKind kind) => (kind == ObjectKind.Aggregate ? "an " : "a ") + kind.Word();
 
-    private static string Word(ObjectKind kind) => kind.ToString().ToLowerInvariant();
-
-    private static bool Exists(CatalogSnapshot catalog, TypeName type) =>
+    public static bool Exists(CatalogSnapshot catalog, TypeName type) =>
         TypeNames.IsKnown(type.Name.Name) || catalog.FindUserType(type.Name.Schema, type.Name.Name) is not null;
 
     private static RoutineDef OfPicodata(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
@@ -182,7 +180,7 @@ internal static class FunctionChanges
 
         string written = $"{name}({string.Join(", ", types?.Select(type => TypeNames.Declared(type, context.Catalog).Type.DisplayName) ?? [])})";
         throw procedure is not null ? new DbException(SqlStates.WrongObjectType, $"{written} is not {WordWithArticle(kind)}")
-            : new DbException(SqlStates.UndefinedFunction, types is null ? $"could not find a function named \"{name}\"" : $"{Word(kind)} {written} does not exist");
+            : new DbException(SqlStates.UndefinedFunction, types is null ? $"could not find a function named \"{name}\"" : $"{kind.Word()} {written} does not exist");
     }
 
     private static IEnumerable<(string What, Action Drop)> Dependents(DdlContext context, StoredFunction function)
@@ -204,7 +202,11 @@ internal static class FunctionChanges
     }
 
     private static IEnumerable<StoredText> Callers(DdlContext context, StoredFunction function) =>
-        StoredText.All(context).Where(text => text.Text.Contains(function.Name.Split('"')[0], StringComparison.OrdinalIgnoreCase) && Calls(context, text, function));
+        StoredText.All(context).Where(text => MayCall(text.Text, function) && Calls(context, text, function));
+
+    /// <summary>Operators and casts are also used without being written, as by IN or an assignment.</summary>
+    private static bool MayCall(string text, StoredFunction function) =>
+        function is StoredNotation || text.Contains(function.Name.Split('"')[0], StringComparison.OrdinalIgnoreCase);
 
     private static bool Calls(DdlContext context, StoredText text, StoredFunction function)
     {
@@ -218,20 +220,22 @@ internal static class FunctionChanges
             // what it has come to so far counts
         }
 
-        return binder.Uses.Called.Exists(called => called.Id == function.Id);
+        return binder.Uses.Called.Concat(binder.Uses.Notations).Any(called => called.Id == function.Id);
     }
 
     /// <summary>Kept texts follow by the name, which must therefore be this function's alone.</summary>
-    private static void Move(DdlContext context, StoredFunction function, SchemaDef schema, string name)
+    public static void Move(DdlContext context, StoredFunction function, SchemaDef schema, string name)
     {
-        if (context.Catalog.StoredRoutines.Find(schema.Oid, name, function.InputOids) is not null || RoutineDdl.Like(context, schema, function with { Name = name }) is not null)
+        NameKind kind = function is StoredOperator ? NameKind.Operator : NameKind.Function;
+        if (context.Catalog.StoredRoutines.Named(kind, schema.Oid, name).Any(other => other.InputOids.SequenceEqual(function.InputOids))
+            || RoutineDdl.Like(context, schema, function with { Name = name }) is not null)
         {
             throw new DbException(SqlStates.DuplicateFunction, $"{function.Kind} {(function with { Name = name, SchemaOid = schema.Oid }).Signature(context.Catalog)} already exists in schema \"{schema.Name}\"");
         }
 
-        if (context.Catalog.StoredRoutines.Named(function.SchemaOid, function.Name).Count() == 1)
+        if (context.Catalog.StoredRoutines.Named(kind, function.SchemaOid, function.Name).Count() == 1)
         {
-            context.FollowName(NameKind.Function, function.SchemaOid, function.Name, schema, name);
+            context.FollowName(kind, function.SchemaOid, function.Name, schema, name);
         }
         else if (Callers(context, function).FirstOrDefault() is { } caller)
         {

@@ -173,7 +173,7 @@ internal static class FunctionDdl
 
         if (parameter.Default is { } text)
         {
-            BoundExpression value = context.Binder().BindConstantExpression(SqlParser.ParseExpression(text), CallCandidate.IsPolymorphic(type) ? null : DomainType.BaseOf(type), column: parameter.Name);
+            BoundExpression value = context.Binder().BindConstantExpression(SqlParser.ParseExpression(text), PolymorphicTypes.IsPolymorphic(type) ? null : DomainType.BaseOf(type), column: parameter.Name);
             if (Conditions.HasSubquery(value))
             {
                 throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery in DEFAULT expression");
@@ -183,8 +183,14 @@ internal static class FunctionDdl
         return new StoredParameter(parameter.Name, parameter.Mode, type.Oid, parameter.Default is null ? null : context.Keep(parameter.Default));
     }
 
-    private static SqlType TypeOf(DdlContext context, FunctionType written) =>
-        written.IsOfColumn ? PlInterpreter.TypeOfColumn(written.Name.Name, context.Catalog).Type : TypeNames.Declared(written.Name, context.Catalog).Type;
+    private static SqlType TypeOf(DdlContext context, FunctionType written)
+    {
+        SqlType type = written.IsOfColumn
+            ? PlInterpreter.TypeOfColumn(written.Name.Name, context.Catalog).Type
+            : TypeNames.Declared(written.Name, context.Catalog).Type;
+        MemberVersions.RequireType(context.Transaction, type);
+        return type;
+    }
 
     private static void CheckParameters(CatalogSnapshot catalog, StoredFunction function)
     {
@@ -215,11 +221,14 @@ internal static class FunctionDdl
 
     private static void CheckResult(CatalogSnapshot catalog, StoredFunction function)
     {
-        bool IsOpen(uint oid) => CallCandidate.IsPolymorphic(StoredFunction.TypeOf(catalog, oid));
+        bool IsOpen(uint oid) => PolymorphicTypes.IsPolymorphic(StoredFunction.TypeOf(catalog, oid));
+        bool FollowsFromInputs(uint oid) => function.InputOids.Where(IsOpen)
+            .Any(input => PolymorphicTypes.Determines(StoredFunction.TypeOf(catalog, input), StoredFunction.TypeOf(catalog, oid)));
         string? wrong = function.IsTrigger && function.Language == "sql" ? "SQL functions cannot return type trigger"
             : function.IsTrigger && function.Parameters.Count > 0 ? "trigger functions cannot have declared arguments"
             : function.ResultOid == SqlType.Any.Oid || function.ResultOid == SqlType.Unknown.Oid ? $"functions cannot return type {StoredFunction.TypeOf(catalog, function.ResultOid).DisplayName}"
-            : !function.InputOids.Any(IsOpen) && function.Parameters.Select(parameter => parameter.TypeOid).Append(function.ResultOid).Any(IsOpen) ? "cannot determine result data type"
+            : !function.Parameters.Select(parameter => parameter.TypeOid).Append(function.ResultOid).Where(IsOpen).All(FollowsFromInputs)
+                ? "cannot determine result data type"
             : function.HasStandardBody && function.InputOids.Any(IsOpen) ? "SQL function with unquoted function body cannot have polymorphic arguments"
             : null;
         if (wrong is not null)
@@ -280,7 +289,7 @@ internal static class FunctionDdl
             PlInterpreter.Resolve(variable.Type!, context.Catalog);
         }
 
-        if (body.Block is not null || function.InputOids.Any(oid => CallCandidate.IsPolymorphic(StoredFunction.TypeOf(context.Catalog, oid))))
+        if (body.Block is not null || function.InputOids.Any(oid => PolymorphicTypes.IsPolymorphic(StoredFunction.TypeOf(context.Catalog, oid))))
         {
             return;
         }

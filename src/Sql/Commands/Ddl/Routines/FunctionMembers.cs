@@ -1,3 +1,4 @@
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Commands;
@@ -15,7 +16,7 @@ internal sealed class FunctionMembers : ISchemaMembers
                 Core.SqlType type = StoredFunction.TypeOf(context.Catalog, parameter.TypeOid);
                 yield return new StoredText(
                     $"{function.Kind} {function.Signature(context.Catalog)}", parameter.Default!,
-                    binder => binder.BindConstantExpression(SqlParser.ParseExpression(parameter.Default!), CallCandidate.IsPolymorphic(type) ? null : DomainType.BaseOf(type)),
+                    binder => binder.BindConstantExpression(SqlParser.ParseExpression(parameter.Default!), PolymorphicTypes.IsPolymorphic(type) ? null : DomainType.BaseOf(type)),
                     changed => PutDefault(context, context.Catalog.StoredRoutines.Find(function.Oid)!, place, changed));
             }
         }
@@ -32,7 +33,8 @@ internal sealed class FunctionMembers : ISchemaMembers
     }
 
     public IEnumerable<SchemaMember> In(CatalogSnapshot catalog, uint schemaOid) =>
-        catalog.StoredRoutines.Functions.Where(function => function.SchemaOid == schemaOid).Select(function => new SchemaMember("function", function.Oid, function.Signature(catalog)));
+        catalog.StoredRoutines.Functions.Where(function => function.SchemaOid == schemaOid)
+            .Select(one => new SchemaMember(one is StoredNotation ? one.Kind.Name : "function", one.Oid, one.Signature(catalog)));
 
     public void Drop(DdlContext context, SchemaMember member) => FunctionChanges.Drop(context, context.Catalog.StoredRoutines.Find(member.Oid)!, isCascade: true);
 

@@ -17,7 +17,10 @@ internal static class DatabaseDdl
         Namespaces all = context.Catalog.Namespaces;
         uint oid = all.Databases.Select(database => database.Oid).Append(CatalogOids.Database(0)).Max() + 1;
         uint owner = statement.Options.TryGetValue("owner", out string? named) ? context.NewOwner(named, statement.Position) : context.User.Id;
-        var made = new DatabaseDef(oid, statement.Name, owner);
+        var made = new DatabaseDef(oid, statement.Name, owner)
+        {
+            Collation = CollationDdl.OfDatabase(context, statement.Options, statement.Position),
+        };
         foreach ((string name, string value) in statement.Options)
         {
             made = name == "replicaset" || IsAsAll(context, name, value) ? made : WithOption(made, name, value);
@@ -41,7 +44,7 @@ internal static class DatabaseDdl
         }
     }
 
-    /// <summary>True for an option of CREATE DATABASE that is not kept, since all databases are alike in it; 0A000 when it asks for something else.</summary>
+    /// <summary>True for an option of CREATE DATABASE that is read elsewhere or is the same for all; 0A000 when it asks for something else.</summary>
     private static bool IsAsAll(DdlContext context, string name, string value)
     {
         switch (name)
@@ -51,9 +54,6 @@ internal static class DatabaseDdl
                 throw new DbException(SqlStates.FeatureNotSupported, "a copy of a database (TEMPLATE) is not supported", hint: "create an empty database, and load the output of pg_dump into it");
             case "encoding" when value != "6" && Types.ClientEncoding.Find(value) != Types.ClientEncoding.Utf8:
                 throw new DbException(SqlStates.FeatureNotSupported, $"encoding \"{value}\" of a database is not supported", hint: "text is kept as UTF8; clients choose client_encoding");
-            case "locale" or "lc_collate" or "icu_locale" when value.Split('.')[0] is not ("C" or "POSIX"):
-                context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Collation]);
-                return true;
             default:
                 return name is "owner" or "template" or "encoding" or "locale" or "lc_collate" or "lc_ctype" or "icu_locale" or "locale_provider" or "collation_version" or "strategy";
         }

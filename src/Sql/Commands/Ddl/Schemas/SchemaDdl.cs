@@ -30,7 +30,10 @@ internal static class SchemaDdl
         context.Gate.RequireCreateSchema(database);
         context.LockCatalog();
         uint owner = statement.Owner is null ? context.User.Id : context.NewOwner(statement.Owner, statement.Position);
-        CheckName(context, name);
+        if (!statement.IsReserved)
+        {
+            CheckName(context, name);
+        }
 
         // tables of the first public have the plainest names in the files, so it comes back as what it was
         bool isFirst = name == "public" && database.Oid == DatabaseDef.FirstOid && context.Catalog.FindSchema(CatalogOids.Public) is null;

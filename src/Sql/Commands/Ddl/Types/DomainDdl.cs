@@ -21,6 +21,7 @@ internal static class DomainDdl
             Base = over.StoredName,
             Modifier = UserType.Of(over) is null ? modifier : -1,
             DefaultText = (over.Definition as DomainType)?.Row.DefaultText,
+            Collation = CollationDdl.OfColumn(context, definition.Collation, over, definition.Position),
             IsNotNull = definition.Constraints.Any(constraint => constraint is NotNullConstraint { IsNotNull: true }),
         };
         SqlType values = DomainType.BaseOf(over);

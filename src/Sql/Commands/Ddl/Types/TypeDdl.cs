@@ -19,6 +19,7 @@ internal static class TypeDdl
         {
             { Labels: { } labels } => EnumDdl.Make(context, row, labels),
             { Domain: { } domain } => DomainDdl.Make(context, row, domain),
+            { Range: { } range } => RangeDdl.Make(context, row, range),
             _ => CompositeDdl.Make(context, row, statement.Attributes!),
         });
         context.Audit(CatalogKind.Enum, "create", "created", name);
@@ -111,6 +112,18 @@ internal static class TypeDdl
     private static void Move(DdlContext context, UserType type, SchemaDef schema, string name)
     {
         CheckFree(context, schema, name);
+        if (type is RangeType { Multirange: var multirange } && schema.Oid != type.Row.SchemaOid)
+        {
+            CheckFree(context, schema, multirange.Name);
+            FollowName(context, multirange, schema, multirange.Name);
+        }
+
+        FollowName(context, type, schema, name);
+        Put(context, Current(context, type).Row with { SchemaOid = schema.Oid, Name = name });
+    }
+
+    private static void FollowName(DdlContext context, UserType type, SchemaDef schema, string name)
+    {
         uint from = type.Row.SchemaOid;
         context.FollowName(NameKind.Type, from, type.Name, schema, name);
         if (context.Catalog.TypeIn(from, "_" + type.Name) is null)
@@ -123,8 +136,6 @@ internal static class TypeDdl
         {
             context.FollowName(NameKind.Function, from, type.Name, schema, name);
         }
-
-        Put(context, Current(context, type).Row with { SchemaOid = schema.Oid, Name = name });
     }
 
     /// <summary>Writes a type, and loads the catalog anew.</summary>
@@ -150,7 +161,7 @@ internal static class TypeDdl
     public static (SqlType Type, int Modifier) ForDefinition(DdlContext context, TypeName written)
     {
         (SqlType type, int modifier) = TypeNames.Declared(written, context.Catalog);
-        _ = DomainType.BaseOf(type);
+        MemberVersions.RequireType(context.Transaction, DomainType.BaseOf(type));
         switch (UserType.Of(type))
         {
             case CompositeType { Relation: { } relation }:
@@ -158,7 +169,7 @@ internal static class TypeDdl
                     SqlStates.FeatureNotSupported, $"the row type of \"{relation.Name}\" is not supported in definitions of tables and types",
                     hint: "make a composite type with CREATE TYPE", position: written.Position);
             case { } defined:
-                context.Locks.Share(CatalogPart.Definition(defined.Type.Oid));
+                context.Locks.Share(CatalogPart.Definition(defined.Whole.Type.Oid));
                 break;
         }
 
@@ -218,7 +229,7 @@ internal static class TypeDdl
             throw new DbException(SqlStates.WrongObjectType, isDrop ? $"\"{name}\" is not a domain" : $"{type.DisplayName} is not a domain");
         }
 
-        if (type.Definition is UserType defined and not CompositeType { Relation: not null })
+        if (type.Definition is UserType defined and not (CompositeType { Relation: not null } or MultirangeType))
         {
             return defined;
         }
@@ -227,6 +238,7 @@ internal static class TypeDdl
         {
             { IsUserDefined: false } => ("it is required by the database system", null),
             { Element: { } element } => ($"type {element.DisplayName} requires it", $"type {element.DisplayName}"),
+            { Definition: MultirangeType { Whole: var range } } => ($"type {range.DisplayName} requires it", $"type {range.DisplayName}"),
             _ => ($"table {type.DisplayName} requires it", $"table {type.DisplayName}"),
         };
         string verb = isDrop ? "drop" : "alter";
@@ -235,7 +247,7 @@ internal static class TypeDdl
             hint: instead is null ? null : $"You can {verb} {instead} instead.");
     }
 
-    private static void CheckFree(DdlContext context, SchemaDef schema, string name)
+    public static void CheckFree(DdlContext context, SchemaDef schema, string name)
     {
         if (context.Catalog.TypeIn(schema.Oid, name) is not null)
         {

@@ -61,7 +61,7 @@ internal static class TypeDependents
             yield return ($"{view.Word} {view.Name}", () => DropDdl.DropView(context, view, isCascade: true));
         }
 
-        foreach ((string What, Action Drop) function in FunctionChanges.OfType(context, type.Type))
+        foreach ((string What, Action Drop) function in type.WithCompanions.SelectMany(one => FunctionChanges.OfType(context, one.Type)))
         {
             yield return function;
         }
@@ -75,7 +75,7 @@ internal static class TypeDependents
             }
         }
 
-        bool IsIt(SqlType other) => UserType.Of(other) == type;
+        bool IsIt(SqlType other) => UserType.Of(other)?.Whole == type;
     }
 
     private static void DropAttribute(DdlContext context, UserType composite, string name)
