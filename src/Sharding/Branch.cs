@@ -247,7 +247,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
                 continue;
             rows.WriteRaw(found.Tuple.Span);
             if (found.Outcome != WriteOutcome.Done || (await WriteAsync(BranchWrite.Delete, spaceId, key, default).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
-                throw new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {found.Outcome}");
+                throw RowMoves.Unmoved(found.Outcome);
         }
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
     }

@@ -19,9 +19,8 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
     {
         if (places.KeepsViews)
         {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, "a table that is sharded over several replicasets cannot be changed in REPEATABLE READ",
-                hint: "run the statement in READ COMMITTED");
+            // The rows are read in the snapshot, so the snapshot must have the newest map and the newest rows.
+            Expect(home.LockRow(SystemSpaces.Schema, table.KeyOfMap.Span));
         }
 
         foreach (string owner in coordinator.Maps.Newest(home, table).Owners.Where(owner => owner != coordinator.Home))
@@ -154,6 +153,13 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         return filled;
     }
 
+    /// <summary>The error for a row that could not be moved. Only a transaction with a snapshot meets a conflict.</summary>
+    public static DbException Unmoved(WriteOutcome outcome) => outcome == WriteOutcome.Conflict
+        ? new DbException(
+            SqlStates.SerializationFailure, "could not serialize access: the sharded table has changed since the transaction's snapshot",
+            hint: "run the transaction again, or use READ COMMITTED")
+        : new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {outcome}");
+
     /// <summary>Deletes the rows of the first keys at an owner. Returns a page of these rows, and the length of their keys.</summary>
     private static async Task<(ReadOnlyMemory<byte> Rows, int Length)> TakeAsync(SpreadTable table, Place source, ReadOnlyMemory<byte> keys)
     {
@@ -187,7 +193,7 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
     {
         if (result.Outcome != WriteOutcome.Done)
         {
-            throw new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {result.Outcome}");
+            throw Unmoved(result.Outcome);
         }
     }
 
@@ -207,6 +213,38 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
 
             await (page.IsEmpty ? Task.CompletedTask : WriteAllAsync(source, BranchWrite.Delete, table, keys.WrittenMemory))
                 .ConfigureAwait(false);
+        }
+
+        await (places.KeepsViews ? RequireNoneLeftAsync(table, source) : Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// A row that was inserted after the snapshot has not been moved. A branch with a new view finds it, and that is 40001.
+    /// </summary>
+    private async Task RequireNoneLeftAsync(SpreadTable table, Place source)
+    {
+        CancellationToken cancel = places.Statement.Cancel;
+        Place newest = await source.Owner.BeginAsync(IsolationLevel.ReadCommitted, cancel).ConfigureAwait(false);
+        try
+        {
+            if (!await newest.OpenViewAsync(statement: 1, NoCut.Alone, new ReadScope(table.SpaceId), cancel).ConfigureAwait(false))
+            {
+                throw Unmoved(WriteOutcome.Conflict);
+            }
+
+            await foreach (ReadOnlyMemory<byte> keys in RowPages.ScanAsync(
+                newest, branch => branch.FindAsync(table, [.. Enumerable.Range(1, table.BucketCount)])).ConfigureAwait(false))
+            {
+                for (int start = 0; start < keys.Length;)
+                {
+                    (ReadOnlyMemory<byte> left, int taken) = await TakeAsync(table, source, keys[start..]).ConfigureAwait(false);
+                    start += left.IsEmpty ? taken : throw Unmoved(WriteOutcome.Conflict);
+                }
+            }
+        }
+        finally
+        {
+            _ = newest.RollbackAsync();
         }
     }
 
