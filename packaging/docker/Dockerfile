@@ -6,7 +6,7 @@ RUN --mount=type=bind,target=/mnt \
     groupadd --gid 4327 picodata \
     && useradd --uid 4327 --gid picodata --home-dir /var/lib/picodata --no-create-home --shell /usr/sbin/nologin picodata \
     && apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends /mnt/picodata_*_"$(dpkg --print-architecture)".deb \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends libicu72 /mnt/picodata_*_"$(dpkg --print-architecture)".deb \
     && install -m 755 /mnt/entrypoint /usr/lib/picodata/entrypoint \
     && rm -rf /var/lib/apt/lists/*
 

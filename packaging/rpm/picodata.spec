@@ -17,6 +17,7 @@ Requires: tzdata
 Requires: libc.so.6(GLIBC_2.27)(64bit)
 Requires: libgcc_s.so.1()(64bit)
 Requires: libstdc++.so.6()(64bit)
+Recommends: libicu
 Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
 Requires(posttrans): coreutils
 Requires(posttrans): shadow-utils
