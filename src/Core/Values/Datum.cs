@@ -151,4 +151,11 @@ public readonly struct Datum
 /// <summary>What a record's values do not say themselves.</summary>
 /// <param name="Types">Of the fields: a kind of value may have several.</param>
 /// <param name="Names">Null for ROW(..), whose fields have none.</param>
-public sealed record RecordShape(IReadOnlyList<SqlType> Types, IReadOnlyList<string>? Names);
+public sealed record RecordShape(IReadOnlyList<SqlType> Types, IReadOnlyList<string>? Names)
+{
+    /// <summary>The name of each field's collation, null for the default. The list is null when no field has one.</summary>
+    public IReadOnlyList<string?>? Collations { get; init; }
+
+    public RecordShape WithCollations(IReadOnlyList<string?> names) =>
+        names.Any(name => name is not null) ? this with { Collations = names } : this;
+}

@@ -144,6 +144,9 @@ public sealed record BoundRelabel(BoundExpression Operand, SqlType Type) : Bound
 {
     /// <summary>Set when it stands for a COLLATE clause. Only the binder reads it (<see cref="Collations"/>).</summary>
     internal Types.Collation? Collation { get; init; }
+
+    /// <summary>Set for a variable or a cast whose declaration gives it a collation.</summary>
+    internal Types.Collation? DerivedCollation { get; init; }
 }
 
 /// <summary>All of it; three-valued.</summary>

@@ -9,7 +9,16 @@ namespace Picodata.Sql.Deparsing;
 internal static class PartitionText
 {
     /// <summary>What stands behind PARTITION BY.</summary>
-    public static string KeyOf(Partition parent, EvaluationContext reader) => $"{parent.Table.PartitionKey!.Method.ToUpperInvariant()} ({string.Join(", ", Keys(parent, reader))})";
+    /// <remarks>Bounds are compared by code points. A collated key says so, or PostgreSQL would route rows differently.</remarks>
+    public static string KeyOf(Partition parent, CatalogSnapshot catalog, EvaluationContext reader)
+    {
+        IndexDefinition key = parent.Table.PartitionKey!;
+        IEnumerable<string> parts = Keys(parent, reader).Zip(IndexExpressions.Bind(catalog, parent.Table, key).Keys, (text, value) =>
+            key.Method == "range" && Collations.LocaleOf(catalog, value.Type, Collations.Derive(value)) is not null
+                ? text + " COLLATE \"C\""
+                : text);
+        return $"{key.Method.ToUpperInvariant()} ({string.Join(", ", parts)})";
+    }
 
     /// <summary>The parts of a table's partition key.</summary>
     public static IEnumerable<string> Keys(Partition parent, EvaluationContext reader, bool isPretty = false) => parent.Table.PartitionKey!.Keys.Select(key =>

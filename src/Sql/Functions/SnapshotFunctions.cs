@@ -30,7 +30,6 @@ internal static class SnapshotFunctions
     public static IEnumerable<Cast> Casts() =>
     [
         new(SqlType.Int8, SqlType.Xid8, CastContext.Implicit, (id, _) => FullXidCodec.Of((ulong)id.AsInt)),
-        new(SqlType.Int8, SqlType.Xid, CastContext.Explicit, (id, _) => Datum.Int((uint)id.AsInt)),
         new(SqlType.Xid8, SqlType.Xid, CastContext.Explicit, (id, _) => Datum.Int((uint)NumberOf(id))),
     ];
 

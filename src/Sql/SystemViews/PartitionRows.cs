@@ -20,7 +20,9 @@ internal static class PartitionRows
     {
         SqlType relation = SqlType.RegClass;
         Add("pg_get_partkeydef", SqlType.Text, [SqlType.Oid_], (arguments, context) =>
-            TextOrNull(Find(context, arguments.Oid(0)) is { IsLeaf: false } parent ? PartitionText.KeyOf(parent, context) : null));
+            TextOrNull(Find(context, arguments.Oid(0)) is { IsLeaf: false } parent
+                ? PartitionText.KeyOf(parent, context.System().Catalog, context)
+                : null));
         Add("pg_get_partition_constraintdef", SqlType.Text, [SqlType.Oid_], (arguments, context) =>
             TextOrNull(Find(context, arguments.Oid(0)) is { } partition ? PartitionText.ConstraintOf(partition, context) : null));
         Add("pg_partition_root", relation, [relation], (arguments, context) =>

@@ -61,3 +61,29 @@ begin;
 -- differs: not-supported
 create collation co_mine from "C";
 rollback;
+
+-- Variables, rows, casts and the operators for patterns
+create domain co_word as text collate "ru-x-icu";
+create table co_two (id int primary key, n text collate "ru-x-icu", seen text);
+insert into co_two values (1, 'Б'), (2, 'а');
+create function co_note() returns trigger language plpgsql as $$ begin new.seen := new.n < 'а'; return new; end $$;
+create trigger co_note before insert on co_two for each row when (new.n > 'а') execute function co_note();
+insert into co_two values (3, 'Б') returning seen;
+create function co_all() returns setof co_two language sql as 'table co_two';
+create function co_tests() returns text language plpgsql as $$
+declare found record; whole co_two; part co_two.n%type := 'Б'; word co_word := 'Б'; plain text := 'Б';
+begin
+    select n into found from co_two where id = 1;
+    select * into whole from co_two where id = 1;
+    return concat(found.n < 'а', whole.n < 'а', part < 'а', word < 'а', plain < 'а', (select count(*) from co_two where n = part));
+end $$;
+select co_tests();
+select id from co_all() order by n, id;
+select id from co_two t order by {{(n, id)|(t).n, id|n using ~>~, id|(n || '')::co_word, id}};
+select array_agg(id order by {{(n, id)|n using ~<~, id}}) from co_two;
+select 'Б'::co_word < 'а'::co_word, pg_typeof('Б'::co_word);
+create table co_parted (n text collate "ru-x-icu") partition by range (n collate "C");
+select pg_get_partkeydef('co_parted'::regclass);
+drop table co_two, co_parted cascade;
+drop function co_note, co_tests;
+drop domain co_word;

@@ -45,7 +45,7 @@ public sealed class SnapshotDdlTests : IDisposable
             try
             {
                 await DirectCluster.RunAsync(migration, $"BEGIN ISOLATION LEVEL {isolation}; DELETE FROM job WHERE id > 5400; {Change}");
-                await DirectCluster.RunAsync(migration, "COMMIT");
+                await DirectCluster.RunAsync(migration, "UPDATE job SET n = n WHERE id < 100; COMMIT");
                 return true;
             }
             catch (PostgresException conflict) when (conflict.SqlState == PostgresErrorCodes.SerializationFailure)

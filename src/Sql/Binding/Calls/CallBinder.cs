@@ -161,7 +161,9 @@ internal static class CallBinder
             arguments = Collations.ForOrder(context, CoerceArguments(context, function, arguments, x.Position), x.Position);
         }
 
+        // A fragment returns the wrapped text, because its sender goes on comparing.
         return function.Kind == FunctionKind.Aggregate && arguments is [.., { Type: var last }] && last == SqlType.Collated
+            && !context.Options.IsFragment
             ? BindOverCollated(x, arguments, frame, nesting)
             : BindResolved(x, function, arguments, frame, nesting);
     }

@@ -34,8 +34,8 @@ internal static class CastBinder
             return operand;
         }
 
-        return DomainChecks.Constrain(
-            context, Coercion.To(context, Coercion.ForRangeCheck(operand, type), type, modifier, CastContext.Explicit, position), declared);
+        BoundExpression value = Coercion.To(context, Coercion.ForRangeCheck(operand, type), type, modifier, CastContext.Explicit, position);
+        return DomainChecks.Constrain(context, value, declared, UserType.Of(declared)?.Row.Collation);
     }
 
     /// <summary>Resolves a type name, possibly to a domain, and returns the modifier of its values.</summary>

@@ -107,7 +107,8 @@ internal static class Coercion
     public static BoundExpression ToStored(
         BindingContext context, BoundExpression e, SqlType type, int modifier, int position, string? failure)
     {
-        if (!NarrowIntegers.IsNarrow(type) || e.Type == type || e.Type == SqlType.Unknown)
+        if (!NarrowIntegers.IsNarrow(type) || e.Type == type || e.Type == SqlType.Unknown
+            || context.Catalog.FindCast(e.Type.Oid, type.Oid) is not null)
         {
             return To(context, e, type, modifier, CastContext.Assignment, position, failure);
         }

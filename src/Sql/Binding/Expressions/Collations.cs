@@ -45,6 +45,12 @@ internal static class Collations
             : new BoundRelabel(WithoutClause(operand), operand.Type) { Collation = collation };
     }
 
+    /// <summary>Gives an expression the collation of its variable or domain, which is as weak as that of a column.</summary>
+    public static BoundExpression With(BoundExpression e, Collation? collation) =>
+        collation is null || !IsCollatable(e.Type) ? e : new BoundRelabel(e, e.Type) { DerivedCollation = collation };
+
+    public static Collation? OfField(RecordShape shape, int field) => shape.Collations?[field] is { } name ? Collation.Find(name) : null;
+
     /// <summary>The expression without a COLLATE clause around it.</summary>
     public static BoundExpression WithoutClause(BoundExpression e) => e is BoundRelabel { Collation: not null } clause ? clause.Operand : e;
 
@@ -69,6 +75,13 @@ internal static class Collations
     /// <param name="collation">Overrides the derived one.</param>
     public static BoundExpression[] ForOrder(BindingContext context, BoundExpression[] values, int position, Collation? collation = null)
     {
+        if (values is [BoundRow row])
+        {
+            StackGuard.Check();
+            BoundExpression[] fields = [.. row.Fields.Select(field => ForOrder(context, [field], position)[0])];
+            return fields.SequenceEqual(row.Fields, ReferenceEqualityComparer.Instance) ? values : [row with { Fields = fields }];
+        }
+
         // The sender of a fragment has wrapped them, and printers need the expression as it was written.
         if (!values[0].Type.IsString || context.Options.IsFragment || context.Options.Notes is not null)
         {
@@ -116,6 +129,9 @@ internal static class Collations
         (Collation? Collation, bool IsWritten) derived = e switch
         {
             BoundRelabel { Collation: { } written } => (written, true),
+            BoundRelabel { DerivedCollation: { } kept } => (kept, false),
+            BoundField { Record.Type.Definition: CompositeType composite } part => (OfField(composite.Shape, part.Field), false),
+            BoundField { Record: BoundRow row } part => Of(row.Fields[part.Field]),
             BoundColumn column => (column.Range.Columns[column.Column].Collation, false),
             BoundLocal local => local.StandsFor is { } value ? Of(value) : (local.Collation, false),
             BoundSubquery subquery => (subquery.Query.ResultColumns[0].Collation, false),

@@ -24,7 +24,8 @@ internal static class DomainChecks
         DomainFunction("domain_violation", SqlType.Bool, (a, _) => throw ViolationOf(a[0].AsText, a[1].AsText, a[2].AsText, a[3]));
 
     /// <summary>Wraps a value of the base type in the checks of all domains in the declared type.</summary>
-    public static BoundExpression Constrain(BindingContext context, BoundExpression value, SqlType declared)
+    /// <param name="collation">Of the result; null to leave it as it is.</param>
+    public static BoundExpression Constrain(BindingContext context, BoundExpression value, SqlType declared, Collation? collation = null)
     {
         if (!DomainType.IsIn(declared))
         {
@@ -36,7 +37,8 @@ internal static class DomainChecks
         BoundExpression none = BoundConstant.NullOf(value.Type);
         BoundWhen[] whens = [.. Violations(context.InDomain(), local, declared).Select(violation => new BoundWhen(violation, none))];
         context.Statement.Leave();
-        BoundExpression result = whens.Length == 0 ? value with { } : new BoundCase(value, local, whens, local, value.Type);
+        BoundExpression result =
+            Collations.With(whens.Length == 0 ? value with { } : new BoundCase(value, local, whens, local, value.Type), collation);
         (context.Statement.DomainValues ??= new(ReferenceEqualityComparer.Instance))[result] = declared;
         return result;
     }

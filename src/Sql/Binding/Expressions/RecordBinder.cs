@@ -46,7 +46,10 @@ internal static class RecordBinder
     };
 
     public static RangeColumn[]? ColumnsOf(BoundExpression record) =>
-        FieldsOf(record)?.Select(field => new RangeColumn(field.Name, field.Type)).ToArray();
+        FieldsOf(record)?.Select((field, i) => new RangeColumn(field.Name, field.Type)
+        {
+            Collation = record.Type.Definition is CompositeType composite ? Collations.OfField(composite.Shape, i) : null,
+        }).ToArray();
 
     /// <summary>Returns the fields of a subquery's record column, from the expression that the subquery computes for it.</summary>
     private static IReadOnlyList<(string Name, SqlType Type)>? RecordColumns(BoundColumn column)

@@ -85,7 +85,9 @@ internal static class VariableBinder
 
         VariableType type = UseVariable(context, slot);
         int field = type.FindField(x.Parts[parts - 1], x.Parts[^1]);
-        return new BoundField(new BoundParameter(slot, SqlType.Record), field, InThisCatalog(context, type.Shape!.Types[field]));
+        return Collations.With(
+            new BoundField(new BoundParameter(slot, SqlType.Record), field, InThisCatalog(context, type.Shape!.Types[field])),
+            Collations.OfField(type.Shape, field));
     }
 
     private static bool IsColumn(ColumnExpr x, Scope start)
@@ -125,7 +127,7 @@ internal static class VariableBinder
         var value = new BoundParameter(slot, InThisCatalog(context, type.Type));
         return type.Type == SqlType.Record && type.Shape is not null
             ? CallFunctions.Scalar("record", [value], SqlType.Record, (a, _) => a[0], type.Columns)
-            : value;
+            : Collations.With(value, type.Collation);
     }
 
     /// <summary>Finds a variable's type in the current catalog, which may be newer than the variable.</summary>

@@ -23,14 +23,14 @@ internal static class CollatedOrder
             if (KeyOf(context, target, sort, position) is { } key)
             {
                 // A value that must be computed once is wrapped where it stands, and unwrapped after the sort.
-                if (target.IsHidden || Conditions.IsVolatile(key) || Conditions.HasSubquery(key))
+                if (target.IsHidden || (key is not BoundRow && (Conditions.IsVolatile(key) || Conditions.HasSubquery(key))))
                 {
-                    targets[place] = target with { Expression = key, Column = target.Column with { Type = SqlType.Collated } };
+                    targets[place] = target with { Expression = key, Column = target.Column with { Type = key.Type } };
                 }
                 else
                 {
                     place = targets.Count;
-                    targets.Add(new BoundTarget(key, new ResultColumn("?column?", SqlType.Collated), IsHidden: true));
+                    targets.Add(new BoundTarget(key, new ResultColumn("?column?", key.Type), IsHidden: true));
                     distinctOn = distinctOn.ConvertAll(on => on == sort.Target ? place : on);
                 }
             }
@@ -46,9 +46,8 @@ internal static class CollatedOrder
 
     /// <summary>Null if the target needs no language.</summary>
     private static BoundExpression? KeyOf(BindingContext context, BoundTarget target, BoundTargetSort sort, int position) =>
-        target.Expression.Type.IsString
-        && Collations.ForOrder(context, [target.Expression], position, sort.Collation ?? target.Column.Collation) is [var key]
-        && key.Type == SqlType.Collated
+        Collations.ForOrder(context, [target.Expression], position, sort.Collation ?? target.Column.Collation) is [var key]
+        && !ReferenceEquals(key, target.Expression)
             ? key
             : null;
 

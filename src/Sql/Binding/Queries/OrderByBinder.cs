@@ -21,7 +21,7 @@ internal static class OrderByBinder
             {
                 order.Add(new BoundTargetSort(target, descending, NullsFirst(frame.Context, item, descending))
                 {
-                    Collation = item.Expr is CollateExpr clause ? Collation.Find(clause.Collation.Name) : null,
+                    Collation = CollationOf(item),
                 });
             }
         }
@@ -37,12 +37,17 @@ internal static class OrderByBinder
             BoundExpression key = Coercion.ResolveUnknown(frame.Context, ExpressionBinder.Bind(items[i].Expr, frame));
             RequireOrdered(key.Type, items[i].Expr.Position);
             bool descending = IsDescending(frame.Context, items[i]);
-            key = Collations.ForOrder(frame.Context, [key], items[i].Position)[0];
+            key = Collations.ForOrder(frame.Context, [key], items[i].Position, CollationOf(items[i]))[0];
             keys[i] = new BoundSortKey(key, descending, NullsFirst(frame.Context, items[i], descending));
         }
 
         return keys;
     }
+
+    /// <summary>The collation that the item itself asks for. The operators for patterns compare code points.</summary>
+    private static Collation? CollationOf(OrderItem item) => item.Operator is "~<~" or "~>~" ? Collation.C
+        : item.Expr is CollateExpr clause ? Collation.Find(clause.Collation.Name)
+        : null;
 
     public static bool IsDescending(BindingContext context, OrderItem item)
     {

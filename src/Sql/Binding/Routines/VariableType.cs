@@ -17,17 +17,25 @@ internal sealed record VariableType(SqlType Declared, int Modifier = -1)
     /// <summary>The fields of a composite type, or those that a record has now; null for others. The names are never null.</summary>
     public RecordShape? Shape { get; private init; } = (DomainType.BaseOf(Declared).Definition as CompositeType)?.Shape;
 
+    /// <summary>That of its domain, or of the column whose type it has. Null for the default.</summary>
+    public Collation? Collation { get; init; } = UserType.Of(Declared)?.Row.Collation;
+
     public bool IsRow => Type.Kind == DatumKind.Record;
 
     public bool HasDomain { get; } = DomainType.IsIn(Declared);
 
-    public IEnumerable<RangeColumn>? Columns => Shape?.Types.Select((type, i) => new RangeColumn(Shape.Names![i], type));
+    public IEnumerable<RangeColumn>? Columns =>
+        Shape?.Types.Select((type, i) => new RangeColumn(Shape.Names![i], type) { Collation = Collations.OfField(Shape, i) });
 
     /// <summary>A record of some fields.</summary>
     public static VariableType Of(IEnumerable<(string Name, SqlType Type)> fields) =>
         Record with { Shape = new RecordShape([.. fields.Select(field => field.Type)], [.. fields.Select(field => field.Name)]) };
 
-    public static VariableType Of(IReadOnlyList<ResultColumn> columns) => Of(columns.Select(column => (column.Name, column.Type)));
+    public static VariableType Of(IReadOnlyList<ResultColumn> columns) => Record with
+    {
+        Shape = new RecordShape([.. columns.Select(column => column.Type)], [.. columns.Select(column => column.Name)])
+            .WithCollations([.. columns.Select(column => Collations.Kept(column)?.Name)]),
+    };
 
     /// <summary>The type of a value. A record tells its fields itself.</summary>
     public static VariableType Of(Datum value, SqlType type) => type != SqlType.Record || value.IsNull ? new VariableType(type)
@@ -58,7 +66,8 @@ internal sealed record VariableType(SqlType Declared, int Modifier = -1)
         : new(SqlStates.SyntaxError, $"\"{variable}\" is not a record: it has type {Type.DisplayName}");
 
     /// <summary>True when a plan that was made for the one is good for the other.</summary>
-    public bool IsLike(VariableType other) => ReferenceEquals(this, other) || (Type == other.Type && (ReferenceEquals(Shape, other.Shape)
+    public bool IsLike(VariableType other) => ReferenceEquals(this, other) || (Type == other.Type && Collation == other.Collation
+        && (Shape?.Collations ?? []).SequenceEqual(other.Shape?.Collations ?? []) && (ReferenceEquals(Shape, other.Shape)
         || (Shape is not null && other.Shape is not null && Shape.Types.SequenceEqual(other.Shape.Types) && Shape.Names!.SequenceEqual(other.Shape.Names!))));
 }
 

@@ -23,7 +23,7 @@ internal sealed class CompositeType : UserType, ICompositeType
             .. row.Attributes.Index().Where(attribute => attribute.Item.Name is not null).Select(attribute =>
                 new ColumnDef(attribute.Item.Name!, SqlType.Text) { Ordinal = attribute.Index, TypeModifier = attribute.Item.Modifier }.WithDeclaredType(stored(attribute.Item.Type))),
         ];
-        Shape = ShapeOf(Fields);
+        Shape = ShapeOf(Fields).WithCollations([.. Fields.Select(one => CollationOf(one)?.Name)]);
     }
 
     private CompositeType(Relation relation)
@@ -32,7 +32,7 @@ internal sealed class CompositeType : UserType, ICompositeType
         Relation = relation;
         Type = SqlType.Define(CatalogOids.RowType(relation.Oid), RowArrayOid(relation.Oid), relation.Name, -1, DatumKind.Record, 'C', this);
         Fields = [.. relation.Columns.Where(column => !column.IsHidden)];
-        Shape = ShapeOf(Fields);
+        Shape = ShapeOf(Fields).WithCollations([.. Fields.Select(one => CollationOf(one)?.Name)]);
     }
 
     public override SqlType Type { get; }
@@ -45,7 +45,8 @@ internal sealed class CompositeType : UserType, ICompositeType
 
     public RecordShape Shape { get; }
 
-    public RangeColumn[] Columns => field ??= [.. Fields.Select(one => new RangeColumn(one.Name, one.Type, one.TypeModifier))];
+    public RangeColumn[] Columns => field ??=
+        [.. Fields.Select(one => new RangeColumn(one.Name, one.Type, one.TypeModifier) { Collation = CollationOf(one) })];
 
     /// <summary>pg_type.typrelid.</summary>
     public uint ClassOid => Relation?.Oid ?? Type.Oid + 2;
@@ -102,6 +103,8 @@ internal sealed class CompositeType : UserType, ICompositeType
     protected override TypeCodec MakeCodec() => new CompositeCodec(this);
 
     protected override ColumnCodec MakeColumn() => new CompositeColumn(this);
+
+    private static Collation? CollationOf(ColumnDef field) => field.Collation ?? Of(field.DeclaredType)?.Row.Collation;
 
     private static RecordShape ShapeOf(IReadOnlyList<ColumnDef> fields) => new([.. fields.Select(field => field.Type)], [.. fields.Select(field => field.Name)]);
 

@@ -40,6 +40,12 @@ internal sealed class ObjectPlan
     public void Make(IReadOnlyDictionary<uint, uint> staged)
     {
         namespaces.Make();
+        if (present.Catalog.Namespaces.FindDatabase(places.Database) is { } target && target.Collation != roots.Database.Collation)
+        {
+            report.Note($"text without a collation of its own was ordered by \"{roots.Database.Collation.Name}\", "
+                + $"and is ordered by \"{target.Collation.Name}\" in database {target.Name}");
+        }
+
         foreach ((TableDef table, ObjectWish wish) in roots.Tables)
         {
             PlaceTable(table, wish, staged[table.SpaceId]);

@@ -16,20 +16,25 @@ internal sealed partial class PlInterpreter
                 : throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist"));
         }
 
-        (SqlType declared, int modifier) = type.IsOfColumn ? TypeOfColumn(name, catalog) : TypeNames.Declared(type.Name, catalog);
+        if (type.IsOfColumn)
+        {
+            return TypeOfColumn(name, catalog);
+        }
+
+        (SqlType declared, int modifier) = TypeNames.Declared(type.Name, catalog);
         return declared.Category == 'P' && declared != SqlType.Record
             ? throw new DbException(SqlStates.FeatureNotSupported, $"a variable cannot have pseudo-type {declared.DisplayName}")
             : new VariableType(declared, modifier);
     }
 
     /// <summary>What <c>table.column%TYPE</c> stands for.</summary>
-    public static (SqlType Type, int Modifier) TypeOfColumn(Parsing.ObjectName name, CatalogSnapshot catalog)
+    public static VariableType TypeOfColumn(Parsing.ObjectName name, CatalogSnapshot catalog)
     {
         Relation relation = name.Parts.Count > 1
             ? catalog.GetRelation(name.Parts.Count > 2 ? name.Parts[^3] : null, name.Parts[^2])
             : throw new DbException(SqlStates.SyntaxError, $"invalid type name \"{name}%TYPE\"");
-        return relation.FindColumn(name.Name) is >= 0 and var ordinal
-            ? (relation.Columns[ordinal].DeclaredType, relation.Columns[ordinal].TypeModifier)
+        return relation.FindColumn(name.Name) is >= 0 and var ordinal && relation.Columns[ordinal] is var column
+            ? new VariableType(column.DeclaredType, column.TypeModifier) { Collation = column.Collation }
             : throw new DbException(SqlStates.UndefinedColumn, $"column \"{name.Name}\" of relation \"{relation.Name}\" does not exist");
     }
 

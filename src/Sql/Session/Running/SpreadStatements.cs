@@ -89,7 +89,7 @@ internal sealed class SpreadStatements(
         }
 
         if (transaction.Isolation != IsolationLevel.ReadCommitted
-            && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table)))
+            && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table) && !HasBroughtHome(current, table)))
         {
             throw new DbException(
                 SqlStates.SerializationFailure, "a table was changed since the transaction began to read, or by the transaction itself",
@@ -266,6 +266,10 @@ internal sealed class SpreadStatements(
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>
         !ReferenceEquals(current.Schema.Space(table.SpaceId), CommittedSpace(table.SpaceId));
+
+    /// <summary>Neither the view, with the transaction's own writes, nor the newest state has a map of the table.</summary>
+    private bool HasBroughtHome(Transaction current, SpreadTable table) => transaction.HasDdl && !HasMap(current, table.SpaceId)
+        && !current.TryGet(SystemSpaces.Schema, 0, table.KeyOfMap.Span, out _);
 
     private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
 

@@ -25,7 +25,8 @@ UPDATE parcel SET size = 'small', label = 'Ель' WHERE id = 5;
 --- use
 SELECT total FROM weights => 7
 SELECT string_agg(label, ' ') FROM (SELECT DISTINCT label FROM parcel ORDER BY label) AS labels => еда ёж Ель Жук
-SELECT count(*) FROM parcel WHERE label < 'ж' => 21
+SELECT count(*) FROM parcel WHERE label < 'ж' => 20
+SELECT min(label) || ' ' || max(label) FROM parcel => еда Жук
 SELECT id FROM parcel WHERE kept @> 7.25::float8 AND visits && span(1, 3) AND area(outline) = 2 => 7
 INSERT INTO parcel (id, shelf) VALUES (40, 1) => 23514
 INSERT INTO parcel (id, shelf) VALUES (2 - 2, 'small'::size) RETURNING shelf || ' ' || kept => 1 [0,1)

@@ -186,7 +186,7 @@ internal static class FunctionDdl
     private static SqlType TypeOf(DdlContext context, FunctionType written)
     {
         SqlType type = written.IsOfColumn
-            ? PlInterpreter.TypeOfColumn(written.Name.Name, context.Catalog).Type
+            ? PlInterpreter.TypeOfColumn(written.Name.Name, context.Catalog).Declared
             : TypeNames.Declared(written.Name, context.Catalog).Type;
         MemberVersions.RequireType(context.Transaction, type);
         return type;
