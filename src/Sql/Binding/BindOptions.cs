@@ -13,6 +13,9 @@ internal sealed record BindOptions
     /// <summary>The variables of the function body that contains the statement, or null.</summary>
     public VariableBindings? Variables { get; init; }
 
+    /// <summary>The statement is going to run. False where it is only checked or printed.</summary>
+    public bool IsForExecution { get; init; }
+
     /// <summary>True for functions that every user may execute, whose calls need no check. If null, no function is inlined.</summary>
     public Func<StoredFunction, bool>? MayInline { get; init; }
 

@@ -87,7 +87,18 @@ internal static class Conditions
     };
 
     /// <summary>True for a condition that no row passes.</summary>
-    public static bool IsNever(BoundExpression e) => e is BoundConstant { Value: var value } && (value.IsNull || !value.AsBool);
+    public static bool IsNever(BoundExpression e) => e switch
+    {
+        BoundConstant { Value: var value } => value.IsNull || !value.AsBool,
+
+        // tools ask for the columns of a table with WHERE 1 = 0
+        BoundComparison
+        {
+            Operator: ComparisonOperator.Equal, Left: BoundConstant { Value: { Kind: DatumKind.Int } left },
+            Right: BoundConstant { Value: { Kind: DatumKind.Int } right },
+        } => left.AsInt != right.AsInt,
+        _ => false,
+    };
 
     /// <summary>Removes type names around a column.</summary>
     public static BoundExpression Bare(BoundExpression e)

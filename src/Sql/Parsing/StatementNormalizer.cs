@@ -123,6 +123,11 @@ public sealed class StatementNormalizer
     {
         if (kind == TokenKind.Integer && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long value))
         {
+            if (TryKeepComparison(text))
+            {
+                return true;
+            }
+
             // the type of 2147483648 depends on its sign, and that of 1024 * 1024 on the product
             return value != -(long)int.MinValue && !FollowsLiteralAndOperator() && TakeLiteral(new ExtractedLiteral(Datum.Int(value), NarrowIntegers.OfLiteral(value)));
         }
@@ -138,7 +143,24 @@ public sealed class StatementNormalizer
         return TakeLiteral(new ExtractedLiteral(Datum.Numeric(number), SqlType.Numeric));
     }
 
-    private bool FollowsLiteralAndOperator() => Text is [.. var before, ' ', '*' or '+' or '-'] && before.TrimEnd("0123456789") is [.., '$'];
+    private bool FollowsLiteralAndOperator() => Text is [.. var before, ' ', '*' or '+' or '-' or '/']
+        && before.TrimEnd("0123456789") is [.., '$'];
+
+    /// <summary>Keeps both numbers of <c>WHERE 1 = 0</c> in the text. The planner then knows that no row has to be read.</summary>
+    private bool TryKeepComparison(ReadOnlySpan<char> right)
+    {
+        if (Text is not [.. var left, ' ', '='] || left.TrimEnd("0123456789") is not [.. var before, ' ', '$']
+            || _literals[^1].Value.Kind != DatumKind.Int
+            || Keywords.Find(before[(before.LastIndexOf(' ') + 1)..]) is not (Keyword.Where or Keyword.And or Keyword.Or))
+        {
+            return false;
+        }
+
+        long number = _literals[^1].Value.AsInt;
+        _literals.RemoveAt(_literals.Count - 1);
+        _length = before.Length;
+        return Append(string.Create(CultureInfo.InvariantCulture, $"{number} = {right}"), true);
+    }
 
     private bool TakeLiteral(ExtractedLiteral literal)
     {

@@ -53,3 +53,9 @@ create table pr_with_a_rather_long_name_for_a_table_of_a_test_of_names (
 select conname from pg_constraint where conrelid = 'pr_with_a_rather_long_name_for_a_table_of_a_test_of_names'::regclass order by 1;
 select relname from pg_class where relname like 'pr\_with%' order by 1;
 drop table pr_with_a_rather_long_name_for_a_table_of_a_test_of_names, pr;
+
+-- A condition of constants is computed even if no row meets it.
+create table pr_empty (a int);
+select * from pr_empty where {{1 / 0 = 1|1 = 0|1 = 1 and a = 5}};
+create view pr_failing as select * from pr_empty where 1 / 0 = 1;
+drop table pr_empty cascade;

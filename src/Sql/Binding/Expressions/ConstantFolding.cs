@@ -75,12 +75,19 @@ internal static class ConstantFolding
     /// </summary>
     public static void RaiseFailure(BindingContext context, BoundExpression? condition)
     {
-        while (condition is BoundCall { Function: { Volatility: Volatility.Immutable, Body: not null } } call)
+        while (condition is not null)
         {
-            BoundExpression[] open = [.. call.Arguments.Where(argument => argument is not BoundConstant)];
-            if (open.Length == 0)
+            IReadOnlyList<BoundExpression> operands = condition switch
             {
-                call.Function.Invoke([.. call.Arguments.Select(argument => ((BoundConstant)argument).Value)], context.Evaluation);
+                BoundComparison comparison => [comparison.Left, comparison.Right],
+                BoundCast cast => [cast.Operand],
+                BoundCall { Function: { Volatility: Volatility.Immutable, Body: not null } } call => call.Arguments,
+                _ => [],
+            };
+            BoundExpression[] open = [.. operands.Where(operand => operand is not BoundConstant)];
+            if (open.Length == 0 && operands.Count > 0 && condition is BoundCall failed)
+            {
+                failed.Function.Invoke([.. operands.Select(operand => ((BoundConstant)operand).Value)], context.Evaluation);
             }
 
             condition = open is [var only] ? only : null;

@@ -29,7 +29,7 @@ internal static class ExpressionBinder
     {
         var frame = new ExpressionFrame(scope, "WHERE");
         BoundExpression? bound = condition is null ? null : BindCondition(condition, frame, "WHERE");
-        if (frame.Context is { HasPostgresRules: true, Options.Stars: null })
+        if (frame.Context is { HasPostgresRules: true, Options.IsForExecution: true })
         {
             ConstantFolding.RaiseFailure(frame.Context, bound);
         }

@@ -238,6 +238,7 @@ internal sealed class SessionPlans(
             Policies = isOfKey ? null : rights.Reader,
             Variables = variables,
             CatalogOfBodies = catalog.Catalog,
+            IsForExecution = true,
             MayInline = function => StatementRights.IsPublic(function, catalog.Users),
         };
         var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
