@@ -88,6 +88,27 @@ internal static class IndexRows
             : table.Columns[ordinal] with { Name = names[i], IsNullable = true, DefaultText = null, Identity = IdentityKind.None });
     }
 
+    /// <summary>A key needs its table, and its index needs the key. A parallel pg_restore orders its work by these rows.</summary>
+    public static IEnumerable<Datum[]> Dependencies(SystemScan scan)
+    {
+        const uint relations = 1259, constraints = 2606;
+        foreach (TableDef table in scan.Tables())
+        {
+            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => ClientView.IsConstraint(table, index)))
+            {
+                uint key = CatalogOids.IndexConstraint(index.Oid);
+                yield return Row(relations, index.Oid, constraints, key, "i").Done();
+                foreach (IndexKey part in index.Definition.Keys.DistinctBy(part => part.Ordinal))
+                {
+                    yield return Row(constraints, key, relations, table.Oid, "a").Set("refobjsubid", part.Ordinal + 1).Done();
+                }
+            }
+        }
+
+        RowBuilder Row(uint catalog, uint oid, uint neededCatalog, uint needed, string type) => scan.Row()
+            .Set("classid", catalog).Set("objid", oid).Set("refclassid", neededCatalog).Set("refobjid", needed).Set("deptype", type);
+    }
+
     private static IEnumerable<Datum[]> Constraints(SystemScan scan)
     {
         foreach (TableDef table in scan.Tables())

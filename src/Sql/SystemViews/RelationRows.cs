@@ -15,7 +15,7 @@ internal static class RelationRows
         rows["pg_attribute"] = Attributes;
         rows["pg_attrdef"] = Defaults;
         rows["pg_description"] = Descriptions;
-        rows["pg_depend"] = scan => Dependencies(scan).Concat(ForeignKeyRows.Dependencies(scan));
+        rows["pg_depend"] = scan => Dependencies(scan).Concat(ForeignKeyRows.Dependencies(scan)).Concat(IndexRows.Dependencies(scan));
         rows["pg_sequence"] = Sequences;
         PartitionRows.AddTo(rows);
     }

@@ -181,3 +181,14 @@ drop database {{sch_db|if exists sch_db|sch_db2 with (force)}};
 create user sch_u createdb noreplication;
 select rolcreatedb from pg_roles where rolname = 'sch_u';
 drop user sch_u;
+
+-- The sequence of a table without a primary key does not hinder a move.
+create schema sc_from;
+create schema sc_to;
+create table sc_from.heap (a int);
+create table sc_to.heap (a int);
+alter table sc_to.heap rename to other;
+alter table sc_from.heap set schema sc_to;
+insert into sc_to.heap values (1), (1);
+select * from sc_to.heap;
+drop schema sc_from, sc_to cascade;

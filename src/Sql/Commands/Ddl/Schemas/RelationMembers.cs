@@ -46,8 +46,9 @@ internal sealed class RelationMembers : ISchemaMembers
                 $"Sequence \"{owned.Name}\" is linked to table \"{context.Catalog.FindRelation(owned.OwnerTableOid)?.Name}\".");
         }
 
+        relation = WithFreeRowIdIndex(context, relation, schema);
         Relation[] moved = relation is TableDef table ? [table, .. DropDdl.OwnedBy(context, table)] : [relation];
-        IEnumerable<string> names = moved.Select(one => one.Name).Concat((relation as TableDef)?.Indexes.Select(index => index.Name) ?? []);
+        IEnumerable<string> names = moved.Select(NameThere).Concat((relation as TableDef)?.Indexes.Select(index => index.Name) ?? []);
         if (names.FirstOrDefault(name => context.Catalog.HasRelation(schema.Oid, name)) is { } taken)
         {
             throw new DbException(SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Name}\"");
@@ -57,14 +58,39 @@ internal sealed class RelationMembers : ISchemaMembers
         PlacementDdl.Prepare(context, moved.OfType<TableDef>(), context.Catalog.Namespaces.ReplicasetOf(schema));
         foreach (Relation one in moved)
         {
-            context.FollowName(NameKind.Relation, one.SchemaOid, one.Name, schema, one.Name);
+            context.FollowName(NameKind.Relation, one.SchemaOid, one.Name, schema, NameThere(one));
         }
 
-        Array.ForEach(moved, one => context.PutName(one.Oid, schema, one.Name));
+        Array.ForEach(moved, one => context.PutName(one.Oid, schema, NameThere(one)));
         context.Reload();
         WriteNames(context, moved.Select(one => context.Catalog.FindRelation(one.Oid)!));
         context.Schema = schema;
+
+        // the user does not know the sequence of a hidden column, so its name must not be in the way
+        string NameThere(Relation one) =>
+            one is SequenceDef { OwnerColumnNumber: > 0 and var number } && relation.Columns[number - 1].IsHidden
+                ? FreeInBoth(context.Catalog, one.Name, one.SchemaOid, schema.Oid)
+                : one.Name;
     }
+
+    /// <summary>The same for the index of a table without a primary key. Returns the relation as it is then.</summary>
+    private static Relation WithFreeRowIdIndex(DdlContext context, Relation relation, SchemaDef schema)
+    {
+        if (relation is not TableDef { PrimaryIndex: { } index } table || ClientView.IndexesOf(table).Contains(index)
+            || !context.Catalog.HasRelation(schema.Oid, index.Name))
+        {
+            return relation;
+        }
+
+        context.PutIndex(index, FreeInBoth(context.Catalog, index.Name, table.SchemaOid, schema.Oid), table.Columns);
+        context.Reload();
+        return context.Catalog.FindRelation(table.Oid)!;
+    }
+
+    private static string FreeInBoth(CatalogSnapshot catalog, string name, uint from, uint to) => !catalog.HasRelation(to, name)
+        ? name
+        : Enumerable.Range(1, int.MaxValue).Select(number => $"{name}{number}")
+            .First(other => !catalog.HasRelation(from, other) && !catalog.HasRelation(to, other));
 
     /// <summary>Gives relations the names in the files that go with their schemas as these are now, and loads the catalog anew.</summary>
     public static void WriteNames(DdlContext context, IEnumerable<Relation> relations)
