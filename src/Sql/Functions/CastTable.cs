@@ -76,7 +76,7 @@ public static class CastTable
 
     private static Cast? Derive(SqlType source, SqlType target)
     {
-        if (IsPseudo(target) || (IsPseudo(source) && source != SqlType.Record && source != SqlType.Void))
+        if (IsPseudo(target) || (IsPseudo(source) && source != SqlType.Record && source != SqlType.Void && source != SqlType.AnyArray))
         {
             return null;
         }

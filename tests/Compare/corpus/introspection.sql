@@ -84,3 +84,13 @@ select oprkind, oprresult::regtype from pg_operator where oprname = '+' and oprl
 create view in_grouped as select id, name, count(*) from in_grid group by id;
 select c.conname from pg_depend d join pg_constraint c on c.oid = d.refobjid and d.refclassid = 'pg_constraint'::regclass join pg_rewrite r on r.oid = d.objid where r.ev_class = 'in_grouped'::regclass;
 drop table in_grid cascade;
+
+-- What PostgREST, SQLAlchemy and Synapse read.
+create table in_authors (id int primary key, name text);
+create view in_names as select id, name from in_authors;
+create index in_by_name on in_authors (name) with (fillfactor = 60);
+select ev_action::text like '({QUERY %', ev_action::text like '%:resorigtbl ' || 'in_authors'::regclass::oid || ' :resorigcol 2 %'
+    from pg_rewrite where ev_class = 'in_names'::regclass;
+select pg_get_indexdef(oid), reloptions from pg_class where relname = 'in_by_name';
+select count(most_common_vals::text) from pg_stats where tablename = 'none';
+drop table in_authors cascade;

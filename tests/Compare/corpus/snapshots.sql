@@ -5,6 +5,7 @@ select txid_snapshot_xmin(s), txid_snapshot_xmax(s), array(select txid_snapshot_
 select n, pg_visible_in_snapshot(n::text::xid8, '12:20:13,15'), txid_visible_in_snapshot(n, '12:20:13,15') from generate_series(11, 21) n;
 select '18446744073709551615'::xid8, '5'::xid8 < '6', '4294967297'::xid8::xid, '7'::cid;
 select txid_current_if_assigned() is null, pg_current_xact_id_if_assigned() is null;
+select pg_current_snapshot()::text = pg_current_snapshot()::text, pg_current_snapshot()::text = txid_current_snapshot()::text;
 begin;
 select txid_current() = txid_current(), txid_current_if_assigned() is not null, txid_status(txid_current());
 select txid_snapshot_xmin(txid_current_snapshot()) <= txid_current();

@@ -8,6 +8,7 @@ internal sealed class TransactionIdentity(TransactionIds ids)
 {
     private long id;
     private List<IDisposable>? exports;
+    private SnapshotValue? snapshot;
 
     /// <summary>The first use draws it.</summary>
     public long Id => id != 0 ? id : id = ids.Begin();
@@ -18,12 +19,13 @@ internal sealed class TransactionIdentity(TransactionIds ids)
     public long? Seen { get; private set; }
 
     /// <summary>Call this before a statement of the client opens its view.</summary>
-    public void NoteView(bool isForLife) => Seen = isForLife ? Seen ?? ids.Clock : ids.Clock;
+    public void NoteView(bool isForLife) => (Seen, snapshot) = isForLife ? (Seen ?? ids.Clock, snapshot) : (ids.Clock, null);
 
     /// <summary>The transaction has a view for its life that was opened earlier.</summary>
-    public void NoteEarlierView(long seen) => Seen = seen;
+    public void NoteEarlierView(long seen) => (Seen, snapshot) = (seen, null);
 
-    public SnapshotValue Snapshot(Core.SqlType type) => ids.Snapshot(type, Seen ?? ids.Clock, id);
+    /// <summary>The same as long as the view is. Its bounds come from the clock, so a second one would differ.</summary>
+    public SnapshotValue Snapshot(Core.SqlType type) => (snapshot ??= ids.Snapshot(type, Seen ?? ids.Clock, id)).As(type);
 
     public void KeepUntilEnd(IDisposable export) => (exports ??= []).Add(export);
 
@@ -42,6 +44,6 @@ internal sealed class TransactionIdentity(TransactionIds ids)
     public void Detach()
     {
         exports?.ForEach(export => export.Dispose());
-        (id, Seen, exports) = (0, null, null);
+        (id, Seen, exports, snapshot) = (0, null, null, null);
     }
 }

@@ -33,6 +33,9 @@ internal sealed class SnapshotValue(SqlType type, ulong oldest, ulong next, ulon
 
     public override long Size => 80 + (8L * running.Length);
 
+    /// <summary>The same snapshot as pg_snapshot or as txid_snapshot.</summary>
+    public SnapshotValue As(SqlType other) => new(other, oldest, next, running);
+
     public bool Shows(ulong id) => id < oldest || (id < next && Array.BinarySearch(running, id) < 0);
 
     public override int CompareTo(CustomValue other) => string.CompareOrdinal(ToString(), other.ToString());

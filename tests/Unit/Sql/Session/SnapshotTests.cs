@@ -70,5 +70,11 @@ public sealed class SnapshotTests
 
         Assert.Equal("(0)", await reader.RunAsync(question));
         Assert.Equal("(1)", await server.RunAsync(question));
+        const string Text = "select pg_current_snapshot()::text";
+        Assert.Equal(await reader.RunAsync(Text), await reader.RunAsync(Text));
+
+        await writer.RunAsync($"begin; {Text}");
+        string later = await server.RunAsync("select txid_current()");
+        Assert.Equal("(1)", await writer.RunAsync($"select txid_visible_in_snapshot({later}, txid_current_snapshot())::int"));
     }
 }
