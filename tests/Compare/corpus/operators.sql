@@ -27,7 +27,7 @@ select * from op_v order by id;
 select pg_get_viewdef('op_v'), pg_get_indexdef('op_t_twice'::regclass);
 select pg_get_constraintdef(oid) from pg_constraint where conrelid = 'op_t'::regclass and contype = 'c';
 select oprname, oprkind, oprleft::regtype, oprright::regtype, oprresult::regtype, oprcode, oprcom = oid
-    from pg_operator where oprnamespace = 'public'::regnamespace and oprname <> '===' order by 1;
+    from pg_operator where oprcode::text like 'op\_%' order by 1;
 comment on operator ~~~ (int, int) is 'near';
 select obj_description(oid, 'pg_operator') from pg_operator where oprname = '~~~';
 
