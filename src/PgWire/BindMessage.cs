@@ -23,7 +23,7 @@ internal static class BindMessage
         return (parameters, resultFormats);
     }
 
-    /// <summary>The same for a FunctionCall message behind its oid.</summary>
+    /// <summary>Reads the part of a FunctionCall message that follows its oid.</summary>
     public static (Datum[] Arguments, short ResultFormat) ReadCall(ReadOnlySpan<byte> body, IPreparedStatement call, TypeContext context)
     {
         var message = new MessageParser(body);

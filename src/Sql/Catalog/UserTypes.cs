@@ -3,7 +3,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql;
 
-/// <summary>The users' types of one catalog. Immutable. When one of them changes, all are made anew: they refer to each other.</summary>
+/// <summary>The users' types of one catalog. Immutable. When one of them changes, all are rebuilt: they refer to each other.</summary>
 internal sealed class UserTypes
 {
     public static readonly UserTypes None = new([], new Namespaces());

@@ -6,8 +6,6 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>pg_type, pg_proc, pg_cast, pg_am, pg_language.</summary>
 internal static class TypeRows
 {
-    private const uint CollationOfC = 950;
-
     private const int FirstCast = 11000;
 
     private static readonly Dictionary<uint, string[]> BuiltIn = PgTypeShapes.Types
@@ -109,7 +107,7 @@ internal static class TypeRows
             .Set("rngtypid", family.Range.Oid)
             .Set("rngsubtype", family.Subtype.Oid)
             .Set("rngmultitypid", family.Multirange.Oid)
-            .Set("rngcollation", family.Subtype.Category == 'S' ? CollationOfC : 0)
+            .Set("rngcollation", family.Subtype.Category == 'S' ? Sql.Types.Collation.C.Oid : 0)
             .Set("rngsubopc", OperatorClasses.Of(family.Subtype))
             .Done());
 

@@ -23,7 +23,7 @@ internal sealed class CompositeType : UserType, ICompositeType
             .. row.Attributes.Index().Where(attribute => attribute.Item.Name is not null).Select(attribute =>
                 new ColumnDef(attribute.Item.Name!, SqlType.Text) { Ordinal = attribute.Index, TypeModifier = attribute.Item.Modifier }.WithDeclaredType(stored(attribute.Item.Type))),
         ];
-        Shape = ShapeOf(Fields).WithCollations([.. Fields.Select(one => CollationOf(one)?.Name)]);
+        Shape = ShapeOf(Fields);
     }
 
     private CompositeType(Relation relation)
@@ -32,7 +32,7 @@ internal sealed class CompositeType : UserType, ICompositeType
         Relation = relation;
         Type = SqlType.Define(CatalogOids.RowType(relation.Oid), RowArrayOid(relation.Oid), relation.Name, -1, DatumKind.Record, 'C', this);
         Fields = [.. relation.Columns.Where(column => !column.IsHidden)];
-        Shape = ShapeOf(Fields).WithCollations([.. Fields.Select(one => CollationOf(one)?.Name)]);
+        Shape = ShapeOf(Fields);
     }
 
     public override SqlType Type { get; }
@@ -106,7 +106,9 @@ internal sealed class CompositeType : UserType, ICompositeType
 
     private static Collation? CollationOf(ColumnDef field) => field.Collation ?? Of(field.DeclaredType)?.Row.Collation;
 
-    private static RecordShape ShapeOf(IReadOnlyList<ColumnDef> fields) => new([.. fields.Select(field => field.Type)], [.. fields.Select(field => field.Name)]);
+    private static RecordShape ShapeOf(IReadOnlyList<ColumnDef> fields) =>
+        new RecordShape([.. fields.Select(field => field.Type)], [.. fields.Select(field => field.Name)])
+            .WithCollations([.. fields.Select(field => CollationOf(field)?.Name)]);
 
     /// <summary>A map from ordinals to fields, so that attributes are added and dropped without touching a row. An array would be taken for a dimension.</summary>
     private sealed class CompositeColumn(CompositeType owner) : ColumnCodec(owner.Type)
