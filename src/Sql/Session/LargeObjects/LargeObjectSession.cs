@@ -120,7 +120,9 @@ internal sealed class LargeObjectSession(IRoutineSession session, SessionTransac
     {
         (UserCatalog users, uint actor) = (transaction.Users, identity.ActorId);
         uint[] roles = [.. statement.Roles.Select(name => name is "current_user" or "current_role" or "session_user" ? actor
-            : name == "public" ? UserCatalog.Public : users.Get(name, statement.Position).Id)];
+            : name != "public" ? users.Get(name, statement.Position).Id
+            : statement.Change != LargeObjectChange.Owner ? UserCatalog.Public
+            : throw new DbException(SqlStates.UndefinedObject, "role \"public\" does not exist", position: statement.Position))];
         if (statement.Change == LargeObjectChange.Owner && actor != UserCatalog.Admin && !users.IsMember(actor, roles[0]))
         {
             throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{statement.Roles[0]}\"");
@@ -177,7 +179,7 @@ internal sealed class LargeObjectSession(IRoutineSession session, SessionTransac
                 ?? throw new DbException(SqlStates.UndefinedObject, $"large object {oid} does not exist");
             IReadOnlyList<uint> granted = right switch { Right.Read => entry.Readers, Right.Write => entry.Writers, _ => [] };
             return caller == UserCatalog.Admin
-                || granted.Append(entry.Owner).Any(role => role == UserCatalog.Public || transaction.Users.IsMember(caller, role))
+                || granted.Append(entry.Owner).Any(role => role == UserCatalog.Public || transaction.Users.HasRightsOf(caller, role))
                 ? call
                 : throw new DbException(
                     SqlStates.InsufficientPrivilege,
