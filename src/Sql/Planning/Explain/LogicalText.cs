@@ -284,7 +284,7 @@ internal sealed class LogicalText(Movement? movement)
 
     private string Simple(BoundExpression e) => e switch
     {
-        BoundConstant { Value.Kind: DatumKind.Array or DatumKind.Record } c =>
+        BoundConstant { Value.Kind: > DatumKind.Text and not DatumKind.Custom } c =>
             $"{Literal(Datum.Text(Types.TypeCodec.For(c.Type).ToText(c.Value, Types.TypeContext.Default)))}::{TypeOf(c.Type)}",
         BoundConstant c => $"{Literal(c.Value)}::{TypeOf(c.Type)}",
         BoundParameter p => $"${p.Index + 1}::{TypeOf(p.Type)}",
