@@ -4,7 +4,7 @@ namespace Picodata.Sql.Parsing;
 public enum ObjectKind
 {
     Table, Index, View, MaterializedView, Sequence, Schema, Procedure, Function, User, Role, Database, Type, Domain, Extension, Trigger,
-    Constraint, Column, Tablespace, Plugin, Routine, Aggregate, Operator, Cast,
+    Constraint, Column, Tablespace, Routine, Aggregate, Operator, Cast,
 }
 
 /// <summary>The words for kinds of objects in CREATE, ALTER, DROP and COMMENT, and the words that are refused there.</summary>
@@ -22,7 +22,7 @@ internal static class ObjectKinds
     [
         ("index", ObjectKind.Index), ("view", ObjectKind.View), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema),
         ("role", ObjectKind.Role), ("database", ObjectKind.Database), ("type", ObjectKind.Type), ("domain", ObjectKind.Domain),
-        ("extension", ObjectKind.Extension), ("tablespace", ObjectKind.Tablespace), ("plugin", ObjectKind.Plugin), .. Routines,
+        ("extension", ObjectKind.Extension), ("tablespace", ObjectKind.Tablespace), .. Routines,
     ];
 
     /// <summary>No such object can exist, so DROP IF EXISTS succeeds.</summary>
@@ -37,14 +37,14 @@ internal static class ObjectKinds
     /// <summary>CREATE with one of these words is refused with 0A000.</summary>
     public static IReadOnlyList<string> NotCreated { get; } =
     [
-        "rule", "operator", "collation", "tablespace", "server", "publication", "subscription", "plugin",
+        "rule", "operator", "collation", "tablespace", "server", "publication", "subscription",
         "language", "statistics", "event", "foreign", "text", "access", "conversion",
     ];
 
     /// <summary>The same for ALTER.</summary>
     public static IReadOnlyList<string> NotAltered { get; } =
     [
-        "extension", "plugin", "publication", "subscription", "collation", "tablespace", "language",
+        "extension", "publication", "subscription", "collation", "tablespace", "language",
         "operator", "foreign", "server", "statistics", "event",
     ];
 

@@ -238,5 +238,5 @@ public sealed record CreateProcedureStatement(ObjectName Name, bool IfNotExists,
 
 public sealed record ProcedureParameter(string? Name, TypeName Type);
 
-/// <summary>Statements that are understood but not done on this product (CREATE EXTENSION, CREATE TYPE, plugins, ...): the session answers 0A000 with What.</summary>
+/// <summary>Statements that are understood but not done on this product (CREATE EXTENSION, CREATE TYPE, ...): the session answers 0A000 with What.</summary>
 public sealed record UnsupportedStatement(string What) : Statement;

@@ -429,11 +429,6 @@ public sealed partial class SqlParser
             }
         }
         while (Accept(TokenKind.Comma));
-        if (kind is ObjectKind.Plugin)
-        {
-            return Unsupported("DROP PLUGIN");
-        }
-
         bool isCascade = AcceptBehavior();
         return new DropStatement(kind.Value, names, ifExists, isCascade) { Position = position, ArgumentTypes = types, IsConcurrent = isConcurrent };
     }

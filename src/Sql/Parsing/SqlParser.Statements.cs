@@ -54,10 +54,10 @@ public sealed partial class SqlParser
 
     internal DbException Unsupported(int position, string what) => ErrorAt(position, $"{what} is not supported", SqlStates.FeatureNotSupported);
 
-    /// <summary>BACKUP reads its options itself.</summary>
+    /// <summary>BACKUP and the statements about plugins read their options themselves.</summary>
     private void CheckOptions(Statement statement)
     {
-        foreach (StatementOption option in statement is BackupStatement ? [] : statement.OptionClause)
+        foreach (StatementOption option in statement is BackupStatement or PluginStatement ? [] : statement.OptionClause)
         {
             switch (option.Name)
             {
@@ -137,9 +137,9 @@ public sealed partial class SqlParser
         Keyword.Reset => ParseReset(),
         Keyword.Explain => ParseExplain(),
         Keyword.Copy => ParseCopy(),
-        Keyword.Create => ParseCreate(),
-        Keyword.Drop => ParseDrop(),
-        Keyword.Alter => new LargeObjectParser(this).TryParse() ?? ParseAlter(),
+        Keyword.Create => new PluginParser(this).TryParse() ?? ParseCreate(),
+        Keyword.Drop => new PluginParser(this).TryParse() ?? ParseDrop(),
+        Keyword.Alter => new PluginParser(this).TryParse() ?? new LargeObjectParser(this).TryParse() ?? ParseAlter(),
         Keyword.Truncate => ParseTruncate(),
         Keyword.Prepare => ParsePrepare(),
         Keyword.Execute => ParseExecute(),

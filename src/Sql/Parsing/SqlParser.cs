@@ -399,6 +399,8 @@ public sealed partial class SqlParser
 
     private string Source(int start) => _sql[start..PreviousEnd];
 
+    internal string TextOf(in Token token) => _sql[token.Start..token.End];
+
     // ---- limits and errors
 
     /// <summary>One level deeper; every call has its <see cref="Leave"/>, except when an error ends the parse.</summary>

@@ -6,6 +6,9 @@ namespace Picodata.Sql.Parsing;
 /// <summary>The values of <c>OPTION (name = value, ...)</c>. Each is a literal, a bare word or a parameter.</summary>
 internal static class StatementOptions
 {
+    /// <summary>The longest duration that a timer takes.</summary>
+    public const int MostSeconds = int.MaxValue / 1000;
+
     public const string MotionRowMax = "sql_motion_row_max", OpcodeMax = "sql_vdbe_opcode_max";
 
     /// <summary>Gives their types to parameters that stand nowhere else.</summary>
@@ -64,4 +67,12 @@ internal static class StatementOptions
 
         return limit;
     }
+
+    /// <summary>The value of an option in seconds. Null unless it is a positive number of at most <see cref="MostSeconds"/>.</summary>
+    public static TimeSpan? DurationOf(StatementOption option) => option.Value switch
+    {
+        LiteralExpr { Value: { Kind: DatumKind.Int } whole } => whole.AsInt,
+        LiteralExpr { Value: { Kind: DatumKind.Numeric } exact } => double.Parse(exact.ToString(), CultureInfo.InvariantCulture),
+        _ => 0,
+    } is > 0 and <= MostSeconds and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 }

@@ -84,6 +84,7 @@ internal static class CommandTable
 
         // Administration
         Tag<AlterSystemStatement>((on, alter) => on.Ddl.System.AlterAsync(alter)),
+        Tag<PluginStatement>((on, statement) => on.Plugins.RunAsync(statement)),
         Tag<CheckpointStatement>((on, _) => on.Ddl.System.CheckpointAsync()),
         Tag<VacuumStatement>((on, vacuum) => on.Ddl.System.VacuumAsync(vacuum)),
         Rows<BackupStatement>((on, backup, _, _) => on.Backup.BackupAsync(backup)),

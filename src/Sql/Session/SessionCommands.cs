@@ -21,6 +21,8 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required OwnerBackupCommands OwnerBackups { get => AtHome(field); init; }
 
+    public required PluginCommands Plugins { get => AtHome(field); init; }
+
     public required RestoreCommand Restore { get => AtHome(field); init; }
 
     public required TwoPhaseCommands TwoPhase { get => AtHome(field); init; }

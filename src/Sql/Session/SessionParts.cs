@@ -156,6 +156,7 @@ internal sealed class SessionParts
             Snapshots = core.Evaluation.FindFeature<SessionSnapshots>()!,
             Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
             OwnerBackups = new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
+            Plugins = new PluginCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner, Ddl),
             Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),
             TwoPhase = new TwoPhaseCommands(
                 core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Runner, Control),

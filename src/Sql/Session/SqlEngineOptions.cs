@@ -105,6 +105,9 @@ public sealed record SqlEngineOptions
     /// <summary>Null where no backups can be read.</summary>
     public DatabaseRestorer? RestoreDatabase { get; init; }
 
+    /// <summary>Null without a plugin host.</summary>
+    public PluginStatementRunner? RunPluginStatement { get; init; }
+
     /// <summary>Null where the log is not archived.</summary>
     public Func<IReadOnlyList<SystemViews.RecoverySpan>>? RecoveryWindow { get; init; }
 

@@ -113,6 +113,24 @@ public sealed partial class SqlSession : ISqlSession
         (ReadPreference.Of(((Portal)portal).Statement.Planned.Statement, ((Portal)portal).Parameters)
             ?? settings.Get("read_preference")) == "leader";
 
+    /// <summary>Writes the rows of a statement about plugins, in the open block of a session that <see cref="PluginStore"/> owns.</summary>
+    internal async ValueTask WriteAsync(PluginChange change)
+    {
+        work.Begin(change.Statement.Tag);
+        try
+        {
+            await (await CommandsFor(change.Statement)).Plugins.WriteAsync(change).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            throw AfterError(error, null);
+        }
+        finally
+        {
+            work.End();
+        }
+    }
+
     private OnThread<SessionCommands> CommandsFor(Statement statement) => runner.EnterAsync(statement, parts.Commands.Value);
 
     /// <summary>Runs a statement that has no plan.</summary>

@@ -13,7 +13,7 @@ public sealed class GoldenReferenceTests
     private static readonly Type[] WithoutExample =
     [
         typeof(BackupStatement), typeof(BackupDatabaseStatement), typeof(RestoreDatabaseStatement), typeof(SetSnapshotStatement),
-        typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement),
+        typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement), typeof(PluginStatement),
     ];
 
     [Fact]

@@ -86,10 +86,17 @@ internal sealed class CatalogKey
     /// <summary>The pieces of the signed list of all definitions.</summary>
     public static CatalogKey Seal { get; } = new("sql:seal:");
 
+    /// <summary>One row, which counts the changes of plugins and has the digests of their files.</summary>
+    public static CatalogKey Plugins { get; } = new("sql:plugins");
+
+    /// <summary>The pieces of the plugins' packed files.</summary>
+    public static CatalogKey PluginPackage { get; } = new("sql:plugin:");
+
     public static IReadOnlyList<CatalogKey> All => Keys;
 
-    /// <summary>Counters, names of locks, and the seal.</summary>
-    public static IReadOnlyList<CatalogKey> OfNoKind { get; } = [NamespaceVersion, LastTypeId, LastUserId, DeferredKeyLock, DdlLock, Seal];
+    /// <summary>Counters, names of locks, the seal, and plugins.</summary>
+    public static IReadOnlyList<CatalogKey> OfNoKind { get; } =
+        [NamespaceVersion, LastTypeId, LastUserId, DeferredKeyLock, DdlLock, Seal, Plugins, PluginPackage];
 
     /// <summary>For a single row, this is the whole key.</summary>
     public string Prefix { get; }

@@ -117,6 +117,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature IndexParameters { get; } = new("keeping the storage parameters of an index", Releases.V030);
 
+    public static ClusterFeature Plugins { get; } = new("a plugin", Releases.V030);
+
     public static ClusterFeature KeyImages { get; } = new("a unique key over jsonb or an array", Releases.V030);
 
     public static ClusterFeature ColumnPrivileges { get; } = new("a privilege on columns", Releases.V030);

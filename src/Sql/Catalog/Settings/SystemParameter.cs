@@ -51,7 +51,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
     public const int MostConnections = 100_000;
 
     private const string NotCounted = "prepared statements and portals are not counted", PlansOfSessions = "each session keeps the plans of its statements",
-        OwnLimits = "timeouts are derived from the round-trip time that the cluster was created with", NoPlugins = "there are no plugins",
+        OwnLimits = "timeouts are derived from the round-trip time that the cluster was created with",
         OwnThreads = "statements run on their own threads and never have to yield",
         SmallCatalog = "Raft holds only the topology, which is sent and compacted as a whole";
 
@@ -112,7 +112,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("governor_raft_op_timeout", SystemParameterType.Double, "3") { WithoutEffect = OwnLimits },
         new("governor_common_rpc_timeout", SystemParameterType.Double, "7") { WithoutEffect = OwnLimits },
         new("governor_ddl_rpc_timeout", SystemParameterType.Double, "30") { WithoutEffect = OwnLimits },
-        new("governor_plugin_rpc_timeout", SystemParameterType.Double, "10") { WithoutEffect = NoPlugins },
+        new("governor_plugin_rpc_timeout", SystemParameterType.Double, "10") { Help = "Seconds that a plugin's service gets to start, to stop, or for another callback" },
         new("governor_rpc_batch_size", SystemParameterType.Unsigned, "200") { WithoutEffect = "the governor sends nothing to instances in batches" },
         new("governor_check_replication_error", SystemParameterType.Bool, "true") { WithoutEffect = "a replica that stops replicating leaves the in-sync set, whatever the reason" },
         new("rebalancer_enabled", SystemParameterType.Bool, "false") { Help = "Distribute sharded tables over all replicasets" },
@@ -120,7 +120,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("raft_snapshot_read_view_close_timeout", SystemParameterType.Double, "86400") { WithoutEffect = SmallCatalog },
         new("raft_wal_size_max", SystemParameterType.Unsigned, "67108864") { WithoutEffect = SmallCatalog },
         new("raft_wal_count_max", SystemParameterType.Unsigned, "16384") { WithoutEffect = SmallCatalog },
-        new("plugin_check_migration_hash", SystemParameterType.Bool, "true") { WithoutEffect = NoPlugins },
+        new("plugin_check_migration_hash", SystemParameterType.Bool, "true") { Help = "Refuse a plugin's migration if an applied file has changed; false: only warn" },
         new("memtx_memory", SystemParameterType.Unsigned, "0") { Help = "Bytes for rows and indexes on each instance; 0: use instance.memtx.memory" },
         new("memtx_checkpoint_count", SystemParameterType.Integer, "1") { IsOfTier = true, Min = 1, Max = int.MaxValue, Help = "Number of snapshots to keep, with their logs" },
         new("memtx_checkpoint_interval", SystemParameterType.Unsigned, "3600") { IsOfTier = true, Help = "Seconds between checkpoints; 0: no timed checkpoints" },

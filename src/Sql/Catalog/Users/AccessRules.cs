@@ -11,7 +11,7 @@ internal enum AccessCommand
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, CreateTrigger, ChangeTriggers, Reference,
     Call, Grant,
     CreateDatabase, ConfigureCluster, Checkpoint, Backup, BackupTo, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
-    ResetStatistics, Refresh,
+    ResetStatistics, Refresh, ManagePlugins,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
@@ -169,6 +169,7 @@ internal static class AccessRules
         new(AccessCommand.BackupTo, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Restore, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.AuditPolicy, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.ManagePlugins, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.RestorePoint, AccessClass.Universe, AccessRight.Backup),
         new(AccessCommand.WriteLog, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ReloadFiles, AccessClass.Universe, AccessRight.Admin),
@@ -228,6 +229,7 @@ internal static class AccessRules
         [typeof(DropDatabaseStatement)] = [AccessCommand.Drop],
         [typeof(AlterSystemStatement)] = [AccessCommand.ConfigureCluster],
         [typeof(AuditPolicyStatement)] = [AccessCommand.AuditPolicy],
+        [typeof(PluginStatement)] = [AccessCommand.ManagePlugins],
         [typeof(CheckpointStatement)] = [AccessCommand.Checkpoint],
         [typeof(BackupStatement)] = [AccessCommand.Backup, AccessCommand.BackupTo],
         [typeof(BackupDatabaseStatement)] = [AccessCommand.Backup],

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Picodata.Core;
 using Picodata.Sql.Execution;
@@ -133,18 +132,10 @@ internal sealed class BackupCommands(
                 continue;
             }
 
-            double seconds = (option.Name, option.Value) switch
-            {
-                ("timeout", LiteralExpr { Value: { Kind: DatumKind.Int } whole }) => whole.AsInt,
-                ("timeout", LiteralExpr { Value: { Kind: DatumKind.Numeric } exact }) =>
-                    double.Parse(exact.ToString(), CultureInfo.InvariantCulture),
-                _ => 0,
-            };
-            limit = seconds is > 0 and <= int.MaxValue / 1000
-                ? TimeSpan.FromSeconds(seconds)
-                : throw new DbException(
+            limit = (option.Name == "timeout" ? StatementOptions.DurationOf(option) : null)
+                ?? throw new DbException(
                     SqlStates.InvalidParameterValue,
-                    $"BACKUP accepts only the options TIMEOUT = seconds (up to {int.MaxValue / 1000}), INCLUDE_PROGRAM = true and "
+                    $"BACKUP accepts only the options TIMEOUT = seconds (up to {StatementOptions.MostSeconds}), INCLUDE_PROGRAM = true and "
                         + "ALLOW_PARTIAL = true", position: option.Position);
         }
 

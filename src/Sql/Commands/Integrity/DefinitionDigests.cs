@@ -11,7 +11,7 @@ namespace Picodata.Sql.Commands;
 /// D2 Names and digests are the same on every instance and after a restore of the cluster. Signed lists hold them, so a later version
 ///    must compute the same for the same rows.
 /// D3 Ordinary work changes nothing here. Left out are rows of tables, values of sequences, widened columns, bucket maps, temporary
-///    objects, passwords and the right to log in.
+///    objects, passwords and the right to log in, and whether and where a plugin is running.
 /// D4 A row of the SQL catalog with a key that this class does not know gets a digest under that key.
 /// </summary>
 internal sealed class DefinitionDigests
@@ -24,6 +24,7 @@ internal sealed class DefinitionDigests
         CatalogKey.Table, CatalogKey.Name, CatalogKey.WidenedColumn, CatalogKey.View, CatalogKey.SequenceColumn, CatalogKey.SequenceOwner,
         CatalogKey.SequenceNotes, CatalogKey.SequenceRestart, CatalogKey.Type, CatalogKey.Function, CatalogKey.Trigger, CatalogKey.Schema,
         CatalogKey.Database, CatalogKey.User, CatalogKey.NamespaceVersion, CatalogKey.LastTypeId, CatalogKey.LastUserId, CatalogKey.Seal,
+        CatalogKey.Plugins, CatalogKey.PluginPackage,
     ];
 
     private readonly Transaction transaction;
@@ -48,6 +49,7 @@ internal sealed class DefinitionDigests
         var all = new DefinitionDigests(transaction);
         all.ReadKeyedRows();
         all.AddParameters();
+        all.AddPlugins();
         ILookup<uint, byte[]> audited = all.ById(SystemRows.SpaceOf(transaction, PicoSystemTables.UserAuditPolicy));
         foreach (CatalogObject one in CatalogListing.Of(state))
         {
@@ -134,6 +136,34 @@ internal sealed class DefinitionDigests
             Add($"{Dbms}parameter {name}{(tier.Length == 0 ? "" : $" of tier {tier}")}", row);
         }
     }
+
+    private void AddPlugins()
+    {
+        PluginState state = PluginRows.Read(transaction);
+        foreach (PluginRow plugin in state.Plugins)
+        {
+            Add($"{Procedure}plugin {plugin.Id}", PluginRows.PackageOf(plugin.Id).Read(transaction));
+            AddTexts($"{Procedure}plugin {plugin.Id}", [plugin.Digest, .. plugin.Migrations]);
+        }
+
+        foreach (ServiceRow service in state.Services)
+        {
+            AddTexts($"{Procedure}service {service.Name} of plugin {service.Plugin}", [.. service.Tiers]);
+        }
+
+        foreach (PluginConfigRow setting in state.Config)
+        {
+            AddTexts($"{Dbms}parameter {setting.Entity}.{setting.Key} of plugin {setting.Plugin}", [setting.Json]);
+        }
+
+        foreach (MigrationRow migration in state.Migrations)
+        {
+            AddTexts($"{OfDatabase}migration {migration.File} of plugin {migration.Plugin}", [migration.Hash]);
+        }
+    }
+
+    private void AddTexts(string name, string[] texts) =>
+        Add(name, texts.Aggregate(new RowBuilder(texts.Length), (row, text) => row.Text(text)).Row().ToArray());
 
     private void Add(string name, byte[] row) => digests[name] = SHA256.HashData([.. digests.GetValueOrDefault(name, []), .. row]);
 

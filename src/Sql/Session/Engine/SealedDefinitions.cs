@@ -1,7 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -18,21 +17,20 @@ public sealed record DefinitionState(IReadOnlyDictionary<string, string> Digests
 /// </summary>
 public sealed class SealedDefinitions(SqlEngine engine)
 {
-    private const int RowBytes = 32 << 10;
-
+    private static readonly PiecedRows Seal = new(CatalogKey.Seal.Prefix);
     private static readonly ClusterFeature Feature = new("sealing the definitions", Releases.V030);
 
     public DefinitionState Read()
     {
         using Transaction transaction = Begin(readOnly: true);
-        return new DefinitionState(DefinitionDigests.Of(transaction, engine.Load(transaction)), ReadSeal(transaction, int.MaxValue));
+        return new DefinitionState(DefinitionDigests.Of(transaction, engine.Load(transaction)), Seal.Read(transaction));
     }
 
     /// <summary>The first bytes of the seal, which is enough to notice a new one. Empty when there is none.</summary>
     public byte[] ReadSealStart()
     {
         using Transaction transaction = Begin(readOnly: true);
-        return ReadSeal(transaction, 1);
+        return Seal.Read(transaction, mostPieces: 1);
     }
 
     /// <summary>Replaces the seal; an empty one removes it. The commit is made on return, and the task waits until it is durable.</summary>
@@ -40,22 +38,9 @@ public sealed class SealedDefinitions(SqlEngine engine)
     {
         using Transaction transaction = Begin(readOnly: false);
         MemberVersions.Require(transaction, Feature);
-        var writer = new SystemWriter(transaction);
         try
         {
-            uint number = 0;
-            foreach (byte[] piece in seal.Chunk(RowBytes))
-            {
-                string key = CatalogKey.Seal.With(number++);
-                RowBuilder row = new RowBuilder(2).Text(key);
-                row.Output.WriteBinary(piece);
-                writer.Put(SystemSpaces.Schema, RowBuilder.Key(key), row.Row());
-            }
-
-            while (writer.Delete(SystemSpaces.Schema, RowBuilder.Key(CatalogKey.Seal.With(number))))
-            {
-                number++;
-            }
+            Seal.Write(transaction, seal);
         }
         catch (LockWaitException)
         {
@@ -77,7 +62,7 @@ public sealed class SealedDefinitions(SqlEngine engine)
         byte[] seal;
         using (Transaction newest = Begin(readOnly: true))
         {
-            seal = ReadSeal(newest, int.MaxValue);
+            seal = Seal.Read(newest);
         }
 
         if (seal.Length > 0)
@@ -87,27 +72,6 @@ public sealed class SealedDefinitions(SqlEngine engine)
             changing.EndStatement();
             check(new DefinitionState(digests, seal));
         }
-    }
-
-    private static byte[] ReadSeal(Transaction transaction, int mostRows)
-    {
-        using var seal = new MemoryStream();
-        for (uint number = 0; number < mostRows; number++)
-        {
-            KeyRange key = KeyRange.Prefix(SystemSpaces.SchemaKey(CatalogKey.Seal.With(number)));
-            using IndexCursor cursor = transaction.OpenCursor(SystemSpaces.Schema, 0, key, descending: false);
-            if (!cursor.MoveNext())
-            {
-                break;
-            }
-
-            var row = new MsgPackReader(cursor.Current);
-            row.ReadArrayHead();
-            row.Skip();
-            seal.Write(row.ReadBinary());
-        }
-
-        return seal.ToArray();
     }
 
     private Transaction Begin(bool readOnly)

@@ -64,6 +64,7 @@ public sealed class LaterBuiltInTests
     [InlineData("create type mood as enum ('sad'); create cast (text as mood) with inout")]
     [InlineData("create table words (w text collate \"ru-x-icu\")")]
     [InlineData("select lo_create(0)")]
+    [InlineData("create plugin weather 0.1.0")]
     [InlineData("alter table t owner to pg_monitor")]
     [InlineData("create trigger same before update on t for each row execute function suppress_redundant_updates_trigger()")]
     public async Task A_cluster_with_an_older_member_stores_nothing_that_it_does_not_know(string sql)
