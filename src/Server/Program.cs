@@ -35,6 +35,7 @@ internal static class Commands
         root.Subcommands.Add(RestoreCommand.Create());
         root.Subcommands.Add(StandbyCommand.Create());
         root.Subcommands.Add(IntegrityCommand.Create());
+        root.Subcommands.Add(PluginCommand.Create());
         root.Subcommands.Add(ShredCommand.Create());
         root.Subcommands.Add(DemoCommand.Create());
         if (root.Options.FirstOrDefault(option => option is VersionOption) is { } version)

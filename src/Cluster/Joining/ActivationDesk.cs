@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -31,10 +32,16 @@ public sealed record InstanceUpdate(
     Guid Process = default,
     long BootCounter = 0)
 {
+    /// <summary>The beginning of the kinds of <see cref="PluginAddresses"/>.</summary>
+    public const string PluginKind = "plugin:";
+
+    /// <summary>The listeners of plugins, by their kinds. Release 0.2.0 neither sends nor reads this last field.</summary>
+    public ImmutableDictionary<string, string> PluginAddresses { get; init; } = ImmutableDictionary<string, string>.Empty;
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(14);
+        writer.WriteArrayHead(15);
         writer.WriteString(ClusterUuid.ToString("D"));
         writer.WriteString(Name);
         writer.WriteString(Uuid.ToString("D"));
@@ -57,14 +64,21 @@ public sealed record InstanceUpdate(
         writer.WriteInt64(Hops);
         writer.WriteString(Process.ToString("D"));
         writer.WriteInt64(BootCounter);
+        writer.WriteMapHead(PluginAddresses.Count);
+        foreach ((string kind, string address) in PluginAddresses)
+        {
+            writer.WriteString(kind);
+            writer.WriteString(address);
+        }
+
         return writer.ToArray();
     }
 
     public static InstanceUpdate Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
-        reader.ReadArrayHead();
-        return new InstanceUpdate(
+        int fields = reader.ReadArrayHead();
+        var update = new InstanceUpdate(
             Guid.Parse(reader.ReadString()),
             reader.ReadString(),
             Guid.Parse(reader.ReadString()),
@@ -79,6 +93,12 @@ public sealed record InstanceUpdate(
             checked((int)reader.ReadInt64()),
             Guid.Parse(reader.ReadString()),
             reader.ReadInt64());
+        for (int left = fields > 14 ? reader.ReadMapHead() : 0; left > 0; left--)
+        {
+            update = update with { PluginAddresses = update.PluginAddresses.SetItem(reader.ReadString(), reader.ReadString()) };
+        }
+
+        return update;
     }
 }
 
@@ -182,6 +202,7 @@ public static class ActivationRules
         PutAddress(model, proposal, row, "iproto", update.IprotoAddress);
         PutAddress(model, proposal, row, "pgproto", update.PgprotoAddress);
         PutAddress(model, proposal, row, "http", update.HttpAddress);
+        PutPluginAddresses(model, proposal, row, update.PluginAddresses);
         var target = new InstanceState(row.TargetState.Variant == StateVariant.Expelled ? StateVariant.Expelled : StateVariant.Online, row.TargetState.Incarnation + 1);
         if (update.Process != Guid.Empty)
         {
@@ -196,6 +217,21 @@ public static class ActivationRules
         if (address is not null && model.AddressOf(row, kind) != address)
         {
             proposal.Put(new PeerAddressRow(row.RaftId, address, kind)).RaiseEpoch(row.ReplicasetName);
+        }
+    }
+
+    private static void PutPluginAddresses(
+        ClusterModel model, ProposalBuilder proposal, InstanceRow row, ImmutableDictionary<string, string> addresses)
+    {
+        foreach (PeerAddressRow old in model.Addresses.Where(old => old.RaftId == row.RaftId && !addresses.ContainsKey(old.Kind)
+            && old.Kind.StartsWith(InstanceUpdate.PluginKind, StringComparison.Ordinal)))
+        {
+            proposal.Delete(old);
+        }
+
+        foreach ((string kind, string address) in addresses.Where(one => model.AddressOf(row, one.Key) != one.Value).OrderBy(one => one.Key))
+        {
+            proposal.Put(new PeerAddressRow(row.RaftId, address, kind));
         }
     }
 

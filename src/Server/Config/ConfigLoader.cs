@@ -205,7 +205,7 @@ internal sealed class ConfigLoader
         .Where(parameter => parameter.Path.StartsWith(section + ".", StringComparison.Ordinal))
         .Select(parameter => parameter.Path[(section.Length + 1)..].Split('.')[0]);
 
-    private static bool IsSection(string path) => KeysOf(path).Any() || path is "instance.plugin";
+    private static bool IsSection(string path) => KeysOf(path).Any() || PluginListener.IsSection(path);
 
     /// <summary>The keys of a section, none when it is empty; refuses a value in its place.</summary>
     private YamlMappingNode Section(string path, YamlNode node, ConfigSource source)

@@ -127,7 +127,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.share_dir", ConfigKind.Path, "/usr/share/picodata/")
         {
-            Flags = ["--share-dir", "--plugin-dir"], Environment = ["PICODATA_SHARE_DIR"], Help = "Accepted with a warning: there are no plugins",
+            Flags = ["--share-dir", "--plugin-dir"], Environment = ["PICODATA_SHARE_DIR"], Help = "Where CREATE PLUGIN looks for NAME/VERSION/manifest.yaml",
+        },
+        new("instance.run_plugins", ConfigKind.Bool, "true")
+        {
+            Flags = ["--run-plugins"], Environment = ["PICODATA_RUN_PLUGINS"], Help = "false: start no service of a plugin on this instance",
         },
         new("instance.admin_socket", ConfigKind.Path, null)
         {
@@ -311,5 +315,6 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("min_in_sync", ConfigKind.Byte, "1") { Help = "Writes are refused while fewer members are in sync; ALTER SYSTEM changes it later" },
     ];
 
-    public static ConfigParameter? Find(string path) => All.Concat(OriginalKeys.All).FirstOrDefault(parameter => parameter.Path == path);
+    public static ConfigParameter? Find(string path) =>
+        All.Concat(OriginalKeys.All).FirstOrDefault(parameter => parameter.Path == path) ?? PluginListener.Find(path);
 }

@@ -78,6 +78,10 @@ internal sealed class InstanceConfig
     /// <summary>Files that belong to the instance and are in its backups; it may not be there.</summary>
     public string? ShareDir => Text("instance.share_dir");
 
+    public bool RunsPlugins => values["instance.run_plugins"].Text == "true";
+
+    public IEnumerable<PluginListener> PluginListeners => PluginListener.From(values);
+
     /// <summary>A directory, or an address in an object storage.</summary>
     public string BackupDir => BackupPath.Full(Text("instance.backup_dir") ?? Path.Combine(InstanceDir, "backup"));
 
@@ -163,7 +167,8 @@ internal sealed class InstanceConfig
 
     /// <summary>All that the instance listens on, each by the word in its flag.</summary>
     public IEnumerable<(string Door, (string Host, int Port) Address)> Doors =>
-        new[] { ("iproto", true, IprotoListen), ("http", HttpEnabled, HttpListen), ("pg", PgEnabled, PgListen) }.Where(door => door.Item2).Select(door => (door.Item1, door.Item3));
+        new[] { ("iproto", true, IprotoListen), ("http", HttpEnabled, HttpListen), ("pg", PgEnabled, PgListen) }.Where(door => door.Item2).Select(door => (door.Item1, door.Item3))
+            .Concat(PluginListeners.Select(listener => (listener.Kind, listener.Listen)));
 
     public bool KubernetesProbes => values["instance.http.kubernetes_probes"].Text == "true";
 
@@ -212,7 +217,7 @@ internal sealed class InstanceConfig
 
     /// <summary>Parameters that were given but govern what this release does not do yet; the operator is told at the start.</summary>
     public IEnumerable<string> WithoutEffect =>
-        new[] { "instance.deprecated_script", "instance.share_dir" }
+        new[] { "instance.deprecated_script" }
             .Where(path => values.TryGetValue(path, out ConfigValue? value) && value.Source != ConfigSource.Default && value.Text != "false");
 
     /// <summary>All values with their sources, for the log at start.</summary>

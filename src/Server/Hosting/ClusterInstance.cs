@@ -51,7 +51,6 @@ internal sealed class ClusterInstance : IAsyncDisposable
     private readonly InstanceSessions sessions;
     private readonly InstanceBackups backups;
     private readonly InstanceAudit news;
-    private readonly PeerDiscovery discovery;
     private readonly InstanceEntry entry;
     private readonly RecoveryDesk recovery;
     private readonly MovedStart moved;
@@ -119,6 +118,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             ClusterFacts = facts,
             JudgeAtHome = logins.JudgeAsync,
             Ldap = logins.Ldap,
+            RunPluginStatement = Plugins!.Runtime.RunAsync,
             RestoreDatabase = coordinator is null ? null : restores.RunAsync,
         }, coordinator));
         var peers = new PeerLooks(here);
@@ -128,19 +128,17 @@ internal sealed class ClusterInstance : IAsyncDisposable
         standby.Serve();
         status = new StatusDesk(here, member, peers) { Note = async cancel => await standby.Note.AskAsync(cancel) + await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
         Gauges = new InstanceGauges(here, member, rows, sql, status, backups, standby);
-        Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
+        var ownSql = new InstanceSql(sql, Sessions, logins);
+        Page = new ClusterPage(here, member, rows, ownSql, backups, new InstanceKnowledge(status, facts, () => Plugins!.Runtime.State));
         recovery = new RecoveryDesk(here, member, rows, news);
-        discovery = new PeerDiscovery(here, member);
+        var discovery = new PeerDiscovery(here, member);
+        here.Services.Add(".proc_discover", (arguments, _) => discovery.AnswerDiscovery(arguments));
         var beginning = new NewBeginning(here, member, peers, news);
         entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
         moved = new MovedStart(here, member, peers, beginning, recovery);
         Direct = new DirectStatements(new DirectPlaces(here, member, sql), here.Files.Metrics.Sql, here.Loggers.CreateLogger("Sharding"));
-        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time)
-        {
-            WhyNobody = sessions.WhyNobody,
-            ResumeHere = sessions.Resume,
-            IsEncrypted = tls is not null,
-        };
+        Router = NewRouter();
+        Plugins = new InstancePlugins(here, member, rows, ownSql, sessions, new PgWireOptions { Router = Router, Direct = Direct });
     }
 
     /// <inheritdoc cref="InstanceContext.ClientMemory"/>
@@ -163,6 +161,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
 
     /// <summary>What the page for the cluster asks.</summary>
     public ClusterPage Page { get; }
+
+    /// <summary>The plugin host.</summary>
+    public InstancePlugins Plugins { get; }
 
     /// <summary>What monitoring asks.</summary>
     public InstanceGauges Gauges { get; }
@@ -212,6 +213,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var scrubbing = new InstanceScrubbing(here, member, rows, sql, backups);
         scrubbing.Serve();
         Begin("scrubbing", scrubbing.RunAsync);
+        Begin("plugins", Plugins.Runtime.FollowAsync);
     }
 
     /// <summary>Has statements traced until the result is disposed of; null when the configuration names no collector. Behind <see cref="StartAsync"/>.</summary>
@@ -292,6 +294,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
     {
         await ending.CancelAsync();
         await Task.WhenAll(loops);
+        await Plugins.Runtime.StopAsync();
         Task sessionsEnd = sql.CloseAsync("the instance is being stopped");
         if (await Task.WhenAny(sessionsEnd, Task.Delay(CommitPatience, here.Time)) != sessionsEnd)
         {
@@ -328,9 +331,16 @@ internal sealed class ClusterInstance : IAsyncDisposable
         recovery.Dispose();
     }
 
+    private SessionRouter NewRouter() =>
+        new(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time)
+        {
+            WhyNobody = sessions.WhyNobody,
+            ResumeHere = sessions.Resume,
+            IsEncrypted = tls is not null,
+        };
+
     private async Task OpenPortAsync(CancellationToken stop)
     {
-        here.Services.Add(".proc_discover", (arguments, _) => discovery.AnswerDiscovery(arguments));
         (string host, int number) = here.Config.IprotoListen;
         IPEndPoint listen = ListenAddress.Of(host, number);
         if (cookie.Length == 0 && tls is null && !IPAddress.IsLoopback(listen.Address))
@@ -359,6 +369,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         if (control is not null)
         {
             control.Begin();
+            Plugins.Integrity = control;
             Begin("integrity", control.RunAsync);
         }
 
@@ -405,6 +416,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();
         backups.Serve();
         Page.Serve();
+        Plugins.Serve();
         sessions.OpenDoors();
         services.AddService(StreamServices.Session, sessions.ServeAsync);
     }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Picodata.PluginHost;
 
 namespace Picodata.Server;
 
@@ -26,7 +27,7 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
     public async Task<WebApplication> OpenAsync(InstanceConfig config, ILoggerFactory loggers, CancellationToken stop)
     {
         (string Host, int Port) listen = config.HttpListen;
-        HttpTls? tls = config.HttpTls is { } files ? new HttpTls(files, instance.Reloading) : null;
+        ServerTls? tls = config.HttpTls is { } files ? new ServerTls(files, instance.Reloading, "HTTPS") : null;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -39,7 +40,10 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
             });
         });
         WebApplication door = builder.Build();
-        door.Run(new HttpDispatch(instance.Page, config.WhyNoPage, AnswerAsync, loggers.CreateLogger("Http")).AnswerAsync);
+        var own = new HttpDispatch(instance.Page, config.WhyNoPage, AnswerAsync, loggers.CreateLogger("Http"));
+        door.Run(context => context.Request.Path.StartsWithSegments(PluginRuntime.HttpRoot)
+            ? instance.Plugins.Runtime.AnswerHttpAsync(context)
+            : own.AnswerAsync(context));
         try
         {
             await door.StartAsync(stop);
@@ -57,8 +61,7 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
         switch (context.Request.Path.Value)
         {
             case "/metrics":
-                context.Response.ContentType = InstanceMetrics.ContentType;
-                return metrics.WriteAsync(context.Response.Body, instance.Gauges.Measure, context.RequestAborted);
+                return WriteMetricsAsync(context);
             case "/api/v1/health/live" when hasProbes:
                 return AnswerAsync(context, null);
             case "/api/v1/health/ready" when hasProbes:
@@ -70,6 +73,13 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
                 context.Response.StatusCode = 404;
                 return Task.CompletedTask;
         }
+    }
+
+    private async Task WriteMetricsAsync(HttpContext context)
+    {
+        context.Response.ContentType = InstanceMetrics.ContentType;
+        await metrics.WriteAsync(context.Response.Body, instance.Gauges.Measure, context.RequestAborted);
+        await instance.Plugins.Runtime.WriteMetricsAsync(context.Response.Body, context.RequestAborted);
     }
 
     private string? WhyNotReady => instance.Gauges.WhyNotReady ?? (IsServing ? null : "clients are not served");

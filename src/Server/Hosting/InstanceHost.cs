@@ -302,6 +302,7 @@ internal sealed class InstanceHost
     private async Task StopAsync(ClusterInstance instance, WebApplication doors, PgConnectionService pg, PgConnectionService admin)
     {
         log.LogInformation("stopping");
+        await instance.Plugins.Runtime.StopAsync();
         using var deadline = new CancellationTokenSource(StopTimeLimit);
         await instance.HandOverAsync(deadline.Token);
         Task sessionsEnd = Task.WhenAll(pg.ShutdownAsync(deadline.Token), admin.ShutdownAsync(deadline.Token));

@@ -61,6 +61,20 @@ internal sealed class IntegrityControl(InstanceContext here, string directory, S
         }
     }
 
+    /// <summary>Checks the definitions at once, before stored code is loaded. False after a violation, and without an engine.</summary>
+    public async Task<bool> CheckNowAsync(CancellationToken cancel)
+    {
+        bool isChecked = false;
+        await sql.UseAsync(
+            engine =>
+            {
+                CheckDefinitions(engine, isDue: true, isRetry: true);
+                isChecked = true;
+            },
+            cancel);
+        return isChecked && !verdict.IsViolated;
+    }
+
     private void CheckFiles(bool isRetry)
     {
         filesStamp = place.Stamp();

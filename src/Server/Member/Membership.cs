@@ -179,7 +179,10 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
     /// <summary>What this instance tells the leader of itself.</summary>
     public InstanceUpdate Update(StateVariant target, string reason) => new(
         identity.ClusterUuid, Self.Name, Self.Uuid, target, reason, here.Config.FailureDomain.Count == 0 ? null : FailureDomain.From(here.Config.FailureDomain), ProgramVersion.Text,
-        here.Config.IprotoAdvertise, here.Config.PgEnabled ? here.Config.PgAdvertise : null, here.Config.HttpEnabled ? here.Config.HttpAdvertise : null, Incarnation, 0, Process, Boots);
+        here.Config.IprotoAdvertise, here.Config.PgEnabled ? here.Config.PgAdvertise : null, here.Config.HttpEnabled ? here.Config.HttpAdvertise : null, Incarnation, 0, Process, Boots)
+    {
+        PluginAddresses = here.Config.PluginListeners.ToImmutableDictionary(listener => listener.Kind, listener => listener.Advertise),
+    };
 
     /// <summary>Whom to ask for the leader, the likeliest first.</summary>
     public IReadOnlyList<string> LeaderAddresses()

@@ -23,30 +23,43 @@ internal static partial class PrometheusText
 {
     private static long scrapes;
 
-    public static async Task<byte[]> WriteAsync(Scrape scrape)
+    public static async Task<byte[]> WriteAsync(Scrape scrape) => Encoding.UTF8.GetBytes(Histograms(scrape) + await ExportAsync(scrape.Numbers));
+
+    /// <summary>A name that no other meter has. It keeps apart what different providers collect.</summary>
+    public static string NewMeterName() => $"Picodata.Scrape{Interlocked.Increment(ref scrapes)}";
+
+    /// <summary>Collects the instruments of the meters with this name.</summary>
+    public static MeterProvider Collect(string meterName, Func<Instrument, MetricStreamConfiguration> view) => Sdk.CreateMeterProviderBuilder()
+        .ConfigureServices(static services => services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())) // OTEL_ variables are not meant for this
+        .AddMeter(meterName)
+        .AddView(view)
+        .AddPrometheusExporter(static options =>
+        {
+            options.TranslationStrategy = PrometheusAspNetCoreTranslationStrategy.UnderscoreEscapingWithoutSuffixes;
+            (options.ScopeInfoEnabled, options.TargetInfoEnabled, options.ScrapeResponseCacheDurationMilliseconds) = (false, false, 0);
+        })
+        .Build();
+
+    /// <summary>The text of all that a provider has collected.</summary>
+    public static async Task<string> ReadAsync(MeterProvider provider)
     {
-        using var exported = new MemoryStream();
-        await ExportAsync(scrape.Numbers, exported);
+        // a request without headers gets the plain format, in which the histograms are too
+        using var text = new MemoryStream();
+        await using ServiceProvider none = new ServiceCollection().BuildServiceProvider();
+        var request = new DefaultHttpContext { Response = { Body = text } };
+        await new ApplicationBuilder(none).UseOpenTelemetryPrometheusScrapingEndpoint(provider, static _ => true, null, null, null).Build()(request);
 
         // the library gives empty braces to a series without labels; scripts look for the name and a blank
-        string numbers = EmptyLabels().Replace(Encoding.UTF8.GetString(exported.GetBuffer(), 0, (int)exported.Length), "$1");
-        return Encoding.UTF8.GetBytes(Histograms(scrape) + numbers);
+        return request.Response.StatusCode == StatusCodes.Status200OK
+            ? EmptyLabels().Replace(Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length), "$1")
+            : throw new InvalidOperationException($"the exporter of metrics has answered with {request.Response.StatusCode}");
     }
 
-    private static async Task ExportAsync(ILookup<Metric, (string[] Labels, double Value)> numbers, Stream text)
+    private static async Task<string> ExportAsync(ILookup<Metric, (string[] Labels, double Value)> numbers)
     {
-        // a name of its own keeps scrapes apart that run at the same time
-        using var meter = new Meter($"Picodata.Scrape{Interlocked.Increment(ref scrapes)}");
-        using MeterProvider provider = Sdk.CreateMeterProviderBuilder()
-            .ConfigureServices(static services => services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build())) // OTEL_ variables are not meant for this
-            .AddMeter(meter.Name)
-            .AddView(instrument => new MetricStreamConfiguration { CardinalityLimit = numbers[MetricTable.ByName[instrument.Name]].Count() })
-            .AddPrometheusExporter(static options =>
-            {
-                options.TranslationStrategy = PrometheusAspNetCoreTranslationStrategy.UnderscoreEscapingWithoutSuffixes;
-                (options.ScopeInfoEnabled, options.TargetInfoEnabled, options.ScrapeResponseCacheDurationMilliseconds) = (false, false, 0);
-            })
-            .Build();
+        using var meter = new Meter(NewMeterName());
+        using MeterProvider provider = Collect(
+            meter.Name, instrument => new MetricStreamConfiguration { CardinalityLimit = numbers[MetricTable.ByName[instrument.Name]].Count() });
         foreach (IGrouping<Metric, (string[] Labels, double Value)> series in numbers)
         {
             Metric metric = series.Key;
@@ -56,14 +69,7 @@ internal static partial class PrometheusText
                 : meter.CreateObservableGauge(metric.Name, Observe, description: metric.Help);
         }
 
-        // a request without headers gets the plain format, in which the histograms are too
-        await using ServiceProvider none = new ServiceCollection().BuildServiceProvider();
-        var request = new DefaultHttpContext { Response = { Body = text } };
-        await new ApplicationBuilder(none).UseOpenTelemetryPrometheusScrapingEndpoint(provider, static _ => true, null, null, null).Build()(request);
-        if (request.Response.StatusCode != StatusCodes.Status200OK)
-        {
-            throw new InvalidOperationException($"the exporter of metrics has answered with {request.Response.StatusCode}");
-        }
+        return await ReadAsync(provider);
     }
 
     private static string Histograms(Scrape scrape)

@@ -26,7 +26,7 @@ internal sealed class ClusterPage
         Home = new HomeCalls(here, member, desk, shelf);
         Sessions = new PageSessions(here, member, users, Home);
         Pictures = new PictureSource(here, member, new MemberLooks(here, member, own));
-        Original = new OriginalRoutes(here, member, Pictures, own, knowledge.Facts);
+        Original = new OriginalRoutes(here, member, Pictures, own, knowledge.Facts, knowledge.Plugins);
     }
 
     public PageSessions Sessions { get; }
@@ -57,4 +57,4 @@ internal sealed class ClusterPage
 internal sealed record InstanceSql(SqlInRole Role, SwitchedEngine Engine, ClusterLogins Logins);
 
 /// <summary>Who tells <c>picodata status</c> and the system functions of the cluster.</summary>
-internal sealed record InstanceKnowledge(StatusDesk Status, ClusterFacts Facts);
+internal sealed record InstanceKnowledge(StatusDesk Status, ClusterFacts Facts, Func<Sql.PluginState> Plugins);

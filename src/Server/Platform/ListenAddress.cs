@@ -42,7 +42,8 @@ internal static class ListenAddress
     }
 
     /// <summary>What to say when an address cannot be had.</summary>
-    /// <param name="door">As in the flag that sets it: <c>iproto</c>, <c>pg</c> or <c>http</c>.</param>
+    /// <param name="door">As in the flag that sets it: <c>iproto</c>, <c>pg</c> or <c>http</c>; or <c>plugin:NAME.SERVICE</c>.</param>
     public static ConfigException Refused((string Host, int Port) address, string door, Exception reason) =>
-        new($"cannot listen on {address.Host}:{address.Port} ({door}): {reason.GetBaseException().Message}; choose another address with --{door}-listen");
+        new($"cannot listen on {address.Host}:{address.Port} ({door}): {reason.GetBaseException().Message}; choose another address "
+            + (door.Contains(':', StringComparison.Ordinal) ? "under `instance.plugin`" : $"with --{door}-listen"));
 }

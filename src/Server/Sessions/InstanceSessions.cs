@@ -110,7 +110,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         await (trusted switch
         {
             null => passedOn.RunAsync(stream, address, cancel, kind, isPrivate),
-            "admin" => Trusted.RunAsync(stream, address, cancel),
+            "admin" => Trusted.RunAsync(stream, address, cancel, kind),
             _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be forwarded as already authenticated"),
         });
     }

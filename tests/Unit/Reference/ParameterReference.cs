@@ -16,6 +16,8 @@ internal static class ParameterReference
         return "\n## The cluster\n" + Table(Head, current.Where(parameter => parameter.Path.StartsWith("cluster.", StringComparison.Ordinal)).Select(Row))
             + "\n## A tier\n\nKeys under `cluster.tier.NAME`.\n" + Table("key|value|default|meaning", ConfigParameter.OfTier.Select(Row))
             + "\n## The instance\n" + Table(Head, current.Where(parameter => !parameter.Path.StartsWith("cluster.", StringComparison.Ordinal)).Select(Row))
+            + $"\n## A plugin's listener\n\nKeys under `{PluginListener.Section}`.\n"
+            + Table("key|value|default|meaning", PluginListener.Parameters.Select(Row))
             + "\n## Older spellings\n" + Table("still accepted|for the key", OlderSpellings(current))
             + $"\n## Keys of Picodata without an effect\n\nThey are accepted with a warning, unless they ask for logs or snapshots outside of the working directory.\n\n{Code(OriginalKeys.All.Select(key => key.Path))}.\n";
     }

@@ -12,11 +12,12 @@ internal static class Layers
             "Types", "Parsing", "Functions", "Catalog", "Binding", "Deparsing", "Plans", "Distribution", "Planning", "Execution",
             "Routines", "SystemViews", "Commands", "Session",
         ],
+        ["PluginHost"] = ["Contracts", "Packages", "Loading", "Database", "Endpoints", "Services", "Statements", ""],
         ["Server"] =
         [
             "Disk", "Platform", "Buckets", "Config", "Clients", "Metrics", "Tracing", "Peers", "Client", "Logging", "Audit", "Context",
             "Member", "Rows", "Standby", "Entry", "Sessions", "Backups", "Restore", "Settling", "Integrity", "Scrubbing", "Reports",
-            "Page", "Hosting", "Admin", "Topology", "Demo", "Commands", "",
+            "Page", "Plugins", "Hosting", "Admin", "Topology", "Demo", "Commands", "",
         ],
     };
 }

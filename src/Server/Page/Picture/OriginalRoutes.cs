@@ -5,7 +5,8 @@ using Picodata.Core;
 namespace Picodata.Server;
 
 /// <summary>Answers the routes that Picodata has, mostly from the picture.</summary>
-internal sealed class OriginalRoutes(InstanceContext here, Membership member, PictureSource pictures, OwnLook own, ClusterFacts facts)
+internal sealed class OriginalRoutes(
+    InstanceContext here, Membership member, PictureSource pictures, OwnLook own, ClusterFacts facts, Func<Sql.PluginState> plugins)
 {
     private static readonly TimeSpan SettingsLimit = TimeSpan.FromSeconds(3);
 
@@ -27,7 +28,8 @@ internal sealed class OriginalRoutes(InstanceContext here, Membership member, Pi
         int all = replicasets.Sum(one => one.InstanceCount), online = replicasets.SelectMany(one => one.Instances).Count(instance => instance.CurrentState == nameof(StateVariant.Online));
         MemoryAnswer memory = Sum(replicasets);
         ClusterModel model = member.Model;
-        return new ClusterAnswer(memory.Usage(), model.ClusterName, model.ClusterVersion ?? "", ProgramVersion.Text, replicasets.Length, all - online, memory, online, []);
+        string[] enabled = [.. plugins().Plugins.Where(plugin => plugin.IsEnabled).Select(plugin => $"{plugin.Id.Name} {plugin.Id.Version}")];
+        return new ClusterAnswer(memory.Usage(), model.ClusterName, model.ClusterVersion ?? "", ProgramVersion.Text, replicasets.Length, all - online, memory, online, enabled);
     }
 
     /// <summary>404 for an unknown UUID, 503 when that instance does not answer.</summary>
@@ -70,11 +72,12 @@ internal sealed class OriginalRoutes(InstanceContext here, Membership member, Pi
 
     private static MemoryAnswer Sum(ReplicasetAnswer[] replicasets) => new(replicasets.Sum(one => one.Memory.Usable), replicasets.Sum(one => one.Memory.Used));
 
-    private static TierAnswer Describe(TierPicture tier, string? leader)
+    private TierAnswer Describe(TierPicture tier, string? leader)
     {
         ReplicasetAnswer[] replicasets = [.. tier.Replicasets.Select(one => Describe(one, leader))];
         MemoryAnswer memory = Sum(replicasets);
-        return new TierAnswer(replicasets, replicasets.Length, tier.ReplicationFactor, tier.BucketCount, replicasets.Sum(one => one.InstanceCount), tier.CanVote, tier.Name, [], memory, memory.Usage());
+        string[] services = [.. plugins().ServicesOf(tier.Name).Select(service => service.Name)];
+        return new TierAnswer(replicasets, replicasets.Length, tier.ReplicationFactor, tier.BucketCount, replicasets.Sum(one => one.InstanceCount), tier.CanVote, tier.Name, services, memory, memory.Usage());
     }
 
     private static ReplicasetAnswer Describe(ReplicasetPicture replicaset, string? leader)
