@@ -19,6 +19,7 @@ return verb switch
     "golden" => Golden(rest),
     "compare" => Compare(rest),
     "bench" => Run("dotnet", ["run", "--project", "bench", "-c", "Release", "--", .. rest]),
+    "pack" when rest is ["plugins"] => Run("packaging/plugin/pack"),
     "pack" => Run("packaging/pack", rest),
     "cluster" => Cluster(rest),
     "sql" => Run("psql", ["-h", "127.0.0.1", "-p", "4327", "-U", "admin", .. rest]),
@@ -42,6 +43,7 @@ int Help()
           compare FILE.sql   puts each statement to the product and to PostgreSQL 15, and prints what differs
           bench [WHAT]       benchmarks side by side with PostgreSQL and Tarantool, as ratios
           pack [x64|arm64]   the tool, archives, .deb, .rpm, Dockerfile, chart and role, into artifacts/packages
+          pack plugins       only the API, test host and template for plugins, and the cache plugin; needs only the SDK
           cluster [N]        N instances (3) in artifacts/dev, each in a zone of its own, replication factor 2; Ctrl+C stops them
           sql [ARGS]         psql as admin to a local instance
           tidy               only the check of what the team agreed on

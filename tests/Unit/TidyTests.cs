@@ -35,7 +35,10 @@ public sealed partial class TidyTests
         ["Replication"] = ["Core", "Storage"],
         ["Cluster"] = ["Core", "Replication", "Storage"],
         ["Sharding"] = ["Core", "Sql", "Storage"],
-        ["Server"] = ["Backup", "Cluster", "Core", "PgWire", "Replication", "Sharding", "Sql", "Storage"],
+        ["PluginApi"] = [],
+        ["PluginHost"] = ["Core", "PluginApi", "Sql", "Storage"],
+        ["PluginTesting"] = [],
+        ["Server"] = ["Backup", "Cluster", "Core", "PgWire", "PluginApi", "PluginHost", "Replication", "Sharding", "Sql", "Storage"],
     };
 
     private static string FindRoot()
@@ -83,7 +86,7 @@ public sealed partial class TidyTests
     [Fact]
     public void New_files_have_short_lines() => AssertOnlyListed(
         "long-lines.txt",
-        Sources("src", "tests", "bench").Select(Name).Append("dev.cs").Except(Listed("older.txt"))
+        Sources("src", "tests", "bench", "plugins", "packaging").Select(Name).Append("dev.cs").Except(Listed("older.txt"))
             .Select(file => (Name: file, Size: File.ReadLines(Path.Combine(Root, file)).Count(line => line.Length > LengthOfLineMax)))
             .Where(file => file.Size > 0));
 
@@ -105,13 +108,13 @@ public sealed partial class TidyTests
 
     [Fact]
     public void Files_stay_short() =>
-        Assert.Empty(Sources("src", "tests").Where(file => File.ReadLines(file).Count() > LinesOfFileMax).Select(Name));
+        Assert.Empty(Sources("src", "tests", "plugins").Where(file => File.ReadLines(file).Count() > LinesOfFileMax).Select(Name));
 
     [Fact]
     public void Methods_stay_short()
     {
         var long_ = new List<string>();
-        foreach (string file in Sources("src"))
+        foreach (string file in Sources("src", "plugins"))
         {
             string[] lines = File.ReadAllLines(file);
             for (int first = 0; first < lines.Length; first++)
