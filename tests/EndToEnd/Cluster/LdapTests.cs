@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Npgsql;
+using Picodata.EndToEnd.Plugins;
 using Picodata.Harness;
 using Picodata.Peers;
 using Xunit;
@@ -65,6 +66,21 @@ public sealed class LdapTests : IDisposable
             .. File.ReadAllText(audit).Split('\n').SkipLast(1).Select(line => JsonNode.Parse(line)!)
                 .Where(line => (string?)line["title"] is "auth_ok" or "auth_fail" && (string?)line["user"] == "ann"),
         ];
+    }
+
+    [Fact]
+    public async Task Users_log_in_to_a_plugin()
+    {
+        await StartSlapdAsync("127.0.0.1");
+        using var plugins = new PluginCluster();
+        PluginNode node = await plugins.StartAsync("i1", Ldap(slapd.TlsPort, "implicit"));
+        await node.InstallProbeAsync();
+        await node.RunAsync("CREATE USER ann USING ldap");
+        Task<string> TryAsync(string password) => node.ProbeAsync($"login?user=ann&password={Uri.EscapeDataString(password)}");
+
+        Assert.Equal(["ann", "no", "no"], [await TryAsync(Slapd.Password), await TryAsync("wrong"), await TryAsync("")]);
+        slapd.Dispose();
+        Assert.StartsWith("57P03", await TryAsync(Slapd.Password));
     }
 
     [Fact]

@@ -58,8 +58,9 @@ internal sealed class InstanceProcess : IDisposable
     public int ProcessId => process!.Id;
 
     /// <summary>The largest resident size since the process started.</summary>
-    public long PeakMebibytes => long.Parse(
-        File.ReadLines($"/proc/{ProcessId}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal))[6..^2]) >> 10;
+    public long PeakMebibytes => Mebibytes("VmHWM:");
+
+    public long ResidentMebibytes => Mebibytes("VmRSS:");
 
     /// <summary>Variables of the process, from its next start on.</summary>
     public Dictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
@@ -253,6 +254,9 @@ internal sealed class InstanceProcess : IDisposable
 
     /// <summary>SIGHUP: files of logs are opened anew.</summary>
     public Task HangUpAsync() => SignalAsync("HUP");
+
+    private long Mebibytes(string field) => long.Parse(
+        File.ReadLines($"/proc/{ProcessId}/status").Single(line => line.StartsWith(field, StringComparison.Ordinal))[field.Length..^2]) >> 10;
 
     private async Task SignalAsync(string name)
     {
