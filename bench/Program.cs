@@ -28,6 +28,7 @@ string? workload = args.SkipWhile(argument => argument != "--workload").ElementA
     ("catchup", root => new CatchUpRun(root, missed).Run()),
     ("shards", RunShards),
     ("durable", root => new DurableUpdates(root, seconds).Run()),
+    ("cache", root => new CacheRun(root, Number("--rows", 100_000)).RunAsync().GetAwaiter().GetResult()),
     ("cost", root => new StatementCosts(root).Run()),
     ("copy", root => new CopyRun(root).Run()),
     ("keys", root => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run()),
