@@ -13,7 +13,7 @@ public sealed class ProbePlugin : IPlugin
         if (File.Exists(path))
         {
             File.WriteAllText(path + ".reached", "");
-            SpinWait.SpinUntil(() => !File.Exists(path));
+            Peers.Poll.Until(() => !File.Exists(path), seconds: 600);
         }
     }
 

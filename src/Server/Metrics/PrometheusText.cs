@@ -23,7 +23,8 @@ internal static partial class PrometheusText
 {
     private static long scrapes;
 
-    public static async Task<byte[]> WriteAsync(Scrape scrape) => Encoding.UTF8.GetBytes(Histograms(scrape) + await ExportAsync(scrape.Numbers));
+    public static async Task<byte[]> WriteAsync(Scrape scrape) =>
+        Encoding.UTF8.GetBytes(Histograms(scrape) + await ExportAsync(scrape.Numbers));
 
     /// <summary>A name that no other meter has. It keeps apart what different providers collect.</summary>
     public static string NewMeterName() => $"Picodata.Scrape{Interlocked.Increment(ref scrapes)}";
@@ -59,7 +60,8 @@ internal static partial class PrometheusText
     {
         using var meter = new Meter(NewMeterName());
         using MeterProvider provider = Collect(
-            meter.Name, instrument => new MetricStreamConfiguration { CardinalityLimit = numbers[MetricTable.ByName[instrument.Name]].Count() });
+            meter.Name,
+            instrument => new MetricStreamConfiguration { CardinalityLimit = numbers[MetricTable.ByName[instrument.Name]].Count() });
         foreach (IGrouping<Metric, (string[] Labels, double Value)> series in numbers)
         {
             Metric metric = series.Key;

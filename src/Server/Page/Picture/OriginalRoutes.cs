@@ -28,7 +28,8 @@ internal sealed class OriginalRoutes(
         int all = replicasets.Sum(one => one.InstanceCount), online = replicasets.SelectMany(one => one.Instances).Count(instance => instance.CurrentState == nameof(StateVariant.Online));
         MemoryAnswer memory = Sum(replicasets);
         ClusterModel model = member.Model;
-        string[] enabled = [.. plugins().Plugins.Where(plugin => plugin.IsEnabled).Select(plugin => $"{plugin.Id.Name} {plugin.Id.Version}")];
+        string[] enabled =
+            [.. plugins().Plugins.Where(plugin => plugin.IsEnabled).Select(plugin => $"{plugin.Id.Name} {plugin.Id.Version}")];
         return new ClusterAnswer(memory.Usage(), model.ClusterName, model.ClusterVersion ?? "", ProgramVersion.Text, replicasets.Length, all - online, memory, online, enabled);
     }
 

@@ -27,11 +27,11 @@ internal sealed class PluginCommands(
                 hint: "send it alone, not in a function or in one string with other statements");
         }
 
+        RequireMembers();
         PluginStatementRunner run = engine.Options.RunPluginStatement
             ?? throw Refusals.Unsupported($"{statement.Tag} in this program", null);
         using var limit = new CancellationTokenSource(TimeoutOf(statement), engine.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(runner.Token, limit.Token);
-        RequireMembers();
         try
         {
             foreach (string warning in await run(statement, new PluginStore(engine), either.Token).ConfigureAwait(false))

@@ -20,8 +20,9 @@ public sealed partial class NothingDroppedTests
     public void Every_part_of_the_tree_is_read_behind_the_parser()
     {
         using var module = ModuleDefinition.ReadModule(typeof(SqlParser).Assembly.Location);
+        using var pluginHost = ModuleDefinition.ReadModule(typeof(PluginHost.PluginRuntime).Assembly.Location);
         IEnumerable<string> read =
-            from type in module.GetTypes()
+            from type in module.GetTypes().Concat(pluginHost.GetTypes())
             where !type.FullName.StartsWith(typeof(SqlParser).Namespace!, StringComparison.Ordinal)
             from method in type.Methods
             where method.HasBody
