@@ -121,6 +121,13 @@ internal sealed class Client(IPluginConnection connection, ClientState state, Su
     {
         if (!Command.Fits(command?.Arity ?? own?.Arity ?? throw Unknown(request), request.Length))
         {
+            if (name == "exec")
+            {
+                state.EndTransaction();
+                throw new CommandException("EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command");
+            }
+
+            state.IsAborted |= state.Queued is not null;
             throw CommandException.Arity(name);
         }
 

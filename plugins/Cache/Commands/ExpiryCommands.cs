@@ -37,11 +37,6 @@ internal static class ExpiryCommands
     {
         entry.ExpiresAt = deadline;
         space.Touch(entry);
-        if (deadline <= space.Now)
-        {
-            space.Delete(entry);
-        }
-
         return true;
     }
 

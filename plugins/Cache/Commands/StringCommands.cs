@@ -45,11 +45,6 @@ internal static class StringCommands
         call.Space.Delete(entry);
         (entry.Type, entry.Value, entry.ExpiresAt) = (KeyTypes.String, call[valueAt], expiresAt);
         call.Space.Touch(entry);
-        if (expiresAt <= call.Space.Now && call.Access == Access.Write)
-        {
-            call.Space.Delete(entry);
-        }
-
         return Reply.Ok;
     }
 

@@ -34,7 +34,7 @@ internal sealed class Bytes : IEqualityComparer<byte[]>
 
     /// <summary>An argument for an error message.</summary>
     public static string Excerpt(byte[] argument, int most = 128) =>
-        Encoding.Latin1.GetString(argument, 0, Math.Min(argument.Length, most));
+        Encoding.Latin1.GetString(argument, 0, Math.Min(argument.Length, most)).Split('\0')[0];
 
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 

@@ -55,13 +55,17 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
         }
     }
 
-    /// <summary>Call it after each change of a key. A collection without members ceases to exist.</summary>
+    /// <summary>Call it after each change of a key. A collection without members ceases to exist, as does an expired key.</summary>
     public void Touch(Entry entry)
     {
         (entry.IsChanged, entry.Version) = (true, ++lastVersion);
         if (entry.Type != KeyTypes.String && entry.Size == 0)
         {
             Forget(entry);
+        }
+        else if (entry.ExpiresAt <= now && access == Access.Write)
+        {
+            Delete(entry);
         }
     }
 
@@ -83,7 +87,7 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
         Queue("LOCK TABLE cache.keys IN EXCLUSIVE MODE");
         foreach (string table in KeyTypes.Tables.Values.Prepend("cache.keys"))
         {
-            Queue(db is null ? $"DELETE FROM {table}" : $"DELETE FROM {table} WHERE db = {db}");
+            Queue(db is null ? $"TRUNCATE {table}" : $"DELETE FROM {table} WHERE db = {db}");
         }
 
         foreach (Entry entry in entries.Values.Where(entry => entry.Db == (db ?? entry.Db)))

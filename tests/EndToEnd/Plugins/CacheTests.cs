@@ -59,6 +59,26 @@ public sealed class CacheTests : IDisposable
     }
 
     [Fact]
+    [Trait("turn", "2")]
+    public async Task The_schema_is_restored_into_the_running_cluster()
+    {
+        PluginNode node = await cluster.StartAsync("i1", "--backup-dir", cluster.Sub("backups"));
+        await node.InstallCacheAsync();
+        using (RespClient before = await RespClient.LogInAsync(node.CachePort))
+        {
+            await before.SendAsync("set a 1", "hset h f 2");
+            await node.RunAsync("BACKUP");
+            Assert.Equal("+OK", await before.AskAsync("flushall"));
+        }
+
+        await node.RunAllAsync("ALTER PLUGIN cache 0.3.0 DISABLE", "ALTER SCHEMA cache RENAME TO cache_old");
+        await Peer.PicodataAsync(0, "restore", "--path", cluster.Sub("backups"), "--schema", "cache", "--peer", node.Process.IprotoAddress);
+        await node.RunAllAsync("ALTER PLUGIN cache 0.3.0 ENABLE", "DROP SCHEMA cache_old CASCADE");
+        using RespClient after = await RespClient.LogInAsync(node.CachePort);
+        Assert.Equal(["$1", "$2"], await after.SendAsync("get a", "hget h f"));
+    }
+
+    [Fact]
     public async Task Users_have_the_rights_of_their_privileges_and_limits_hold()
     {
         PluginNode node = await cluster.StartAsync("i1", "-c", "instance.memtx.max_tuple_size=1M");

@@ -57,16 +57,22 @@ internal sealed class RedisCommandGenerator(int seed)
 
     public string[] NextPipeline()
     {
-        string[] commands = [.. Enumerable.Range(0, random.Next(1, 9)).Select(_ => NextCommand())];
+        string[] commands = [.. Enumerable.Range(0, random.Next(1, 9)).Select(_ => NextCommand()).SelectMany(WithExpiry)];
         return random.Next(200) switch
         {
             0 => [.. commands, "flushdb", "dbsize"],
             1 => ["multi", .. commands, "flushall", Fill("rpush L V"), Fill("blpop L L 0"), "exec"],
             < 20 => ["multi", .. commands, "exec"],
-            < 35 => [Fill("watch K K K"), commands[0], "multi", .. commands[1..], "exec"],
+
+            // WATCH does not notice a missing key that is created and deleted again.
+            < 35 when !commands[0].Contains("xat 1") => [Fill("watch K K K"), commands[0], "multi", .. commands[1..], "exec"],
             _ => commands,
         };
     }
+
+    /// <summary>Redis counts an expired key until something touches it.</summary>
+    private static string[] WithExpiry(string command) =>
+        command == "dbsize" ? [$"exists {string.Join(' ', Values["K"])}", command] : [command];
 
     private string NextCommand()
     {
