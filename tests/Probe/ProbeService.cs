@@ -137,6 +137,12 @@ public sealed class ProbeService(
                 }
 
                 break;
+            case "forget":
+                await database.BeginTransaction().QueryAsync(query["text"]!, []);
+                break;
+            case "collect":
+                GC.Collect();
+                break;
             case "bucket":
                 return $"{calls.BucketOf([7, "x", true, new byte[] { 1 }, Guid.Parse("01234567-89ab-cdef-0123-456789abcdef")])}";
             case "login":

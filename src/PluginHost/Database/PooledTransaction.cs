@@ -11,6 +11,15 @@ internal sealed class PooledTransaction(SessionPool pool, SqlCommand begin) : IS
     private LocalSession? session;
     private bool hasEnded, hasFailed;
 
+    /// <summary>A forgotten transaction would keep its locks and its place in the pool until the service stops.</summary>
+    ~PooledTransaction()
+    {
+        if (session is not null)
+        {
+            pool.Reclaim(session);
+        }
+    }
+
     public async Task<IReadOnlyList<SqlResult>> RunAsync(IReadOnlyList<SqlCommand> commands, CancellationToken cancellationToken = default)
     {
         RequireOpen();
@@ -46,6 +55,7 @@ internal sealed class PooledTransaction(SessionPool pool, SqlCommand begin) : IS
     public async ValueTask DisposeAsync()
     {
         hasEnded = true;
+        GC.SuppressFinalize(this);
         if (Interlocked.Exchange(ref session, null) is not { } own)
         {
             return;

@@ -80,7 +80,9 @@ internal sealed class RequestWriter
         int[] => (1007, TypeOids.Int4),
         long[] or long?[] => (1016, TypeOids.Int8),
         double[] => (1022, TypeOids.Float8),
-        _ => throw new ArgumentException($"a parameter of SQL cannot have the type {value.GetType()}"),
+        _ => throw new ArgumentException(
+            $"a parameter of SQL cannot have the type {value.GetType()}: pass a string, bool, int, long, double, decimal, byte[], Guid "
+            + "or DateTimeOffset"),
     };
 
     private void Bind(IReadOnlyList<object?> values)

@@ -1,4 +1,5 @@
 using System.Data;
+using Microsoft.Extensions.Logging;
 using Picodata.Plugins;
 
 namespace Picodata.PluginHost;
@@ -71,6 +72,14 @@ internal sealed class SessionPool(IPluginInstance instance, string application) 
         }
 
         room.Release();
+    }
+
+    /// <summary>Takes back the session of a transaction that nothing refers to any more.</summary>
+    public void Reclaim(LocalSession session)
+    {
+        instance.Loggers.CreateLogger("Plugins").LogWarning(
+            "{Service} has not disposed of a transaction, which is now rolled back: begin it with `await using`", application);
+        Return(session);
     }
 
     public void Dispose()

@@ -33,7 +33,9 @@ internal sealed class LoadedPlugin(PluginId id, PluginPackage package, Unloader 
         ((IPlugin)Activator.CreateInstance(entry)!).Configure(Registered);
         if (services.Except(Registered.Definitions.Keys).ToArray() is [_, ..] missing)
         {
-            throw new InvalidDataException($"Plugin partial load (some of services not found: [\"{string.Join("\", \"", missing)}\"])");
+            throw new InvalidDataException(
+                $"Plugin partial load (some of services not found: [\"{string.Join("\", \"", missing)}\"]): the manifest lists them, "
+                + $"but Configure calls AddService only for [{string.Join(", ", Registered.Definitions.Keys)}]");
         }
     }
 

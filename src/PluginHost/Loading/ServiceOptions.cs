@@ -57,9 +57,23 @@ internal sealed class ServiceOptions<T> : IServiceOptions, IOptionsMonitor<T>
 
     private static T Read(string json)
     {
-        T options = JsonSerializer.Deserialize<T>(json, Reading)!;
+        T options = Deserialize(json);
         string[] faults = [.. Validate(options).Where(result => result is not null).Select(result => $"{result!.ErrorMessage}")];
         return faults.Length == 0 ? options : throw new ValidationException(string.Join(" ", faults));
+    }
+
+    /// <summary>The user never sees the whole JSON text, so a position in it says nothing.</summary>
+    private static T Deserialize(string json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, Reading)!;
+        }
+        catch (JsonException wrong) when (wrong.Message.Split(" | LineNumber") is [var message, _])
+        {
+            string advice = message.Contains("System.String", StringComparison.Ordinal) ? ". Put the value in double quotes" : "";
+            throw new ValidationException(message + advice, wrong);
+        }
     }
 
     /// <summary>The framework's validator keeps every type that it has seen, and the plugin could then never be unloaded.</summary>

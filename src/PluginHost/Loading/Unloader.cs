@@ -69,7 +69,7 @@ internal sealed class Unloader(ILogger log, TimeProvider time)
             {
                 if (!one.Context.IsAlive)
                 {
-                    log.LogInformation("plugin {Plugin} is unloaded", one.Id);
+                    log.LogInformation("an unused copy of plugin {Plugin} is unloaded", one.Id);
                     leaving.Remove(one);
                 }
                 else if (++one.Collections > MostCollections)

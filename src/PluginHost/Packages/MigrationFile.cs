@@ -23,7 +23,8 @@ internal sealed partial class MigrationFile
     public MigrationFile(PluginPackage package, string name)
     {
         this.name = name;
-        byte[] bytes = package.Find(name) ?? throw new DbException(SqlStates.UndefinedObject, $"file '{name}' not found");
+        byte[] bytes = package.Find(name) ?? throw new DbException(
+            SqlStates.UndefinedObject, $"file '{name}' not found", hint: "the manifest lists it, so put it into the plugin's folder");
         Hash = Convert.ToHexStringLower(MD5.HashData(bytes));
         string? part = null;
         foreach (string line in TextOf(bytes).ReplaceLineEndings("\n").Split('\n'))
@@ -41,6 +42,10 @@ internal sealed partial class MigrationFile
 
     /// <summary>MD5, as Picodata records it. It detects an edited file; the package's digest protects against forgery.</summary>
     public string Hash { get; }
+
+    /// <summary>The file looks like a migration. Picodata's examples name them <c>.db</c>.</summary>
+    public static bool IsOne(PluginPackage package, string path) =>
+        Path.GetExtension(path) is ".sql" or ".db" && package.Find(path).AsSpan().IndexOf("pico.UP"u8) >= 0;
 
     public MigrationScript Apply(JsonObject context) => ScriptOf(Up, context);
 

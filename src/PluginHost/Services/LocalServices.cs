@@ -35,7 +35,7 @@ internal sealed class LocalServices(ServiceSupplies supplies, ServiceStarter sta
         foreach ((ServiceKey key, Exception failure) in await starter.StartAsync(wanted, next, limit, cancel))
         {
             healths[key].Poison(ServiceHealth.Callbacks, "the start", failure);
-            first ??= $"service `{key.Name}` did not start: {Callback.Describe(failure)}";
+            first ??= $"service `{key.Name}` did not start: {Callback.Describe(failure)} (the instance's log has the stack trace)";
         }
 
         return first;

@@ -20,7 +20,16 @@ internal sealed class PluginOperation(
 
     private JsonObject MigrationContext => PluginConfig.Of(state, id, PluginManifest.MigrationContext);
 
-    public Task RunAsync() => statement.Verb switch
+    public async Task RunAsync()
+    {
+        await RunVerbAsync();
+        foreach (string warning in PluginRules.Warnings(store.Read(), statement))
+        {
+            steps.Warn(warning);
+        }
+    }
+
+    private Task RunVerbAsync() => statement.Verb switch
     {
         PluginVerb.Create => statement.IsConditional && state.Find(id) is not null ? Task.CompletedTask : CreateAsync(),
         PluginVerb.Drop => statement.IsConditional && state.Find(id) is null ? Task.CompletedTask : DropAsync(),
@@ -44,6 +53,11 @@ internal sealed class PluginOperation(
         foreach (string file in manifest.Migrations)
         {
             _ = new MigrationFile(package, file);
+        }
+
+        foreach (string file in package.Paths.Except(manifest.Migrations).Where(path => MigrationFile.IsOne(package, path)))
+        {
+            steps.Warn($"{file} will not run, because the manifest does not list it under `migration`");
         }
 
         if (package.Paths.FirstOrDefault(path => path.EndsWith(".so", StringComparison.Ordinal)) is { } native)

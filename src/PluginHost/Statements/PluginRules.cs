@@ -76,7 +76,9 @@ internal static class PluginRules
     }
 
     public static ServiceRow GetService(PluginState state, PluginId id, string name) => state.FindService(Get(state, id).Id, name)
-        ?? throw new DbException(SqlStates.UndefinedObject, $"Service `{name}` for plugin `{id}` not found at instance");
+        ?? throw new DbException(
+            SqlStates.UndefinedObject, $"Service `{name}` for plugin `{id}` not found at instance",
+            hint: $"its services are {string.Join(", ", Get(state, id).Services)}");
 
     public static PluginState Set(PluginState state, PluginId id, IReadOnlyList<PluginSetting> settings)
     {
@@ -104,7 +106,8 @@ internal static class PluginRules
     public static int CountApplied(PluginState state, PluginRow plugin)
     {
         string[] applied = [.. state.Migrations.Where(row => row.Plugin == plugin.Id.Name).Select(row => row.File)];
-        const string Hint = "a version must list all migrations of the former ones first, in their order";
+        const string Hint = "a newer version must list all applied migrations first, in their order; an older one needs no MIGRATE TO, "
+            + "and only the newer one can be dropped WITH DATA";
         return applied.Length > plugin.Migrations.Length ? throw Refused(
                 $"more migrations have already been applied ({applied.Length}) than are in the manifest ({plugin.Migrations.Length})", Hint)
             : plugin.Migrations.Take(applied.Length).Except(applied).FirstOrDefault() is { } unknown
@@ -125,6 +128,22 @@ internal static class PluginRules
                 Config = state.Config.RemoveAll(row => row.Plugin == id),
                 Migrations = state.Migrations.RemoveAll(row => withData && row.Plugin == id.Name),
             };
+    }
+
+    /// <summary>What a statement that has led to this state may have been meant to do, and did not.</summary>
+    public static IEnumerable<string> Warnings(PluginState state, PluginStatement statement)
+    {
+        var id = new PluginId(statement.Name, statement.Version);
+        PluginRow? left = state.Plugins.FirstOrDefault(row => row.Id.Name == id.Name);
+        return statement.Verb switch
+        {
+            PluginVerb.Enable => state.Services.Where(service => service.Plugin == id && service.Tiers.IsEmpty).Select(service =>
+                $"service `{service.Name}` has no tier, and runs nowhere: use ALTER PLUGIN ... ADD SERVICE {service.Name} TO TIER ..."),
+            PluginVerb.Drop when state.Migrations.Where(row => row.Plugin == id.Name).Select(row => row.File).Except(left?.Migrations ?? [])
+                .ToArray() is [_, ..] files =>
+                [$"the migrations {string.Join(", ", files)} stay applied; only a version that has them can be dropped WITH DATA"],
+            _ => [],
+        };
     }
 
     /// <summary>Replaces the routes of one instance, and leaves out those that the state or the cluster does not allow.</summary>

@@ -18,6 +18,10 @@ internal sealed record PluginNode(InstanceProcess Process, int HttpPort, int Pro
     public string[] Events =>
         [.. Process.LogLines().Where(line => line.Contains("I> probe ")).Select(line => line[(line.IndexOf("I> probe ") + 9)..])];
 
+    /// <summary>Waits until these are the last events, because the log is written in the background.</summary>
+    public Task EndsWithAsync(params string[] events) =>
+        Poll.UntilAsync(() => Events.TakeLast(events.Length).SequenceEqual(events), string.Join(", ", events), detail: Process.LogTail);
+
     public Task<object?> RunAsync(string sql) => Process.ScalarAsync(sql);
 
     public async Task RunAllAsync(params string[] statements)
@@ -39,6 +43,16 @@ internal sealed record PluginNode(InstanceProcess Process, int HttpPort, int Pro
         PostgresException error = await Assert.ThrowsAsync<PostgresException>(() => RunAsync(sql));
         Assert.True(error.MessageText.Contains(message), $"{sql}: {error.MessageText}");
         return error;
+    }
+
+    /// <summary>The statement must succeed with one warning, which has this text.</summary>
+    public async Task WarnsAsync(string sql, string text)
+    {
+        await using NpgsqlConnection connection = await Process.OpenAsync();
+        List<string> warnings = [];
+        connection.Notice += (_, told) => warnings.Add(told.Notice.MessageText);
+        await new NpgsqlCommand(sql, connection).ExecuteNonQueryAsync();
+        Assert.Contains(text, Assert.Single(warnings));
     }
 
     /// <summary>The body after success, and the status otherwise.</summary>

@@ -37,6 +37,11 @@ public sealed class PluginServiceTests : IDisposable
         Assert.Equal("done", await node.ProbeAsync("transaction?commit&text=INSERT INTO t VALUES (3)"));
         Assert.Contains("left a transaction open", await node.ProbeAsync("sql?text=BEGIN"));
         Assert.StartsWith("0A000", await node.ProbeAsync("sql?text=COPY t FROM STDIN"));
+        Assert.Equal("done", await node.ProbeAsync("forget?text=DELETE FROM t"));
+        await Poll.UntilAsync(
+            async () => await node.ProbeAsync("collect") == "done" && node.Process.LogTail().Contains("has not disposed of a transaction"),
+            "the forgotten transaction is reclaimed");
+        await node.RunAsync("UPDATE t SET id = id");
         Assert.Equal("Int64:3\n(1)", await node.ProbeAsync("sql?text=SELECT count(*) FROM t"));
 
         await node.RunAsync("""
@@ -83,13 +88,13 @@ public sealed class PluginServiceTests : IDisposable
         await node.Audit.UntilAsync("poison_service", "error", "job flaky: the first run fails");
         await Poll.UntilAsync(() => node.Audit.Of("heal_service", "name").Count == 2);
         Assert.Equal("done", await node.ProbeAsync("cancel"));
-        Assert.Equal("1.0.0 job ends", node.Events[^1]);
+        await node.EndsWithAsync("1.0.0 job ends");
 
         // A job that ignores its token, and a failing stop, do not hinder DISABLE.
         await node.RunAllAsync(
             "ALTER PLUGIN p 1.0.0 DISABLE", "ALTER PLUGIN p 1.0.0 SET first.fail = 'stop'", "ALTER PLUGIN p 1.0.0 ENABLE",
             "ALTER SYSTEM SET governor_plugin_rpc_timeout = 1");
-        await Poll.UntilAsync(() => node.Events[^1] == "1.0.0 job begins");
+        await node.EndsWithAsync("1.0.0 job begins");
         using (node.HoldAt("job"))
         {
             await node.RunAsync("ALTER PLUGIN p 1.0.0 DISABLE");
@@ -102,7 +107,7 @@ public sealed class PluginServiceTests : IDisposable
             "ALTER SYSTEM RESET governor_plugin_rpc_timeout", "ALTER PLUGIN p 1.0.0 ENABLE",
             "ALTER PLUGIN p 1.0.0 SET first.fail = 'start'");
         Assert.Equal(0, await node.Process.StopAsync());
-        await Poll.UntilAsync(() => node.Events is [.., "1.0.0 job ends", "1.0.0 stop"]);
+        await node.EndsWithAsync("1.0.0 job ends", "1.0.0 stop");
         await node.Process.StartAgainAsync();
         await node.WaitAsync(Poisoned, "1");
         await node.RunAsync("ALTER PLUGIN p 1.0.0 SET first.fail = ''");
@@ -179,7 +184,7 @@ public sealed class PluginServiceTests : IDisposable
 
         PluginNode node = await cluster.StartAloneAsync("i1", Set("enabled", "false"));
         await node.InstallProbeAsync();
-        Assert.Contains("1.0.0 listens False", node.Events);
+        await node.LoggedAsync("probe 1.0.0 listens False");
         node.Process.Kill();
         node.Process.Reconfigure([.. Set("listen", $"127.0.0.1:{node.ProbePort}"), .. Set("advertise", "db1.example.org:7379")]);
         await node.Process.StartAgainAsync();
@@ -222,7 +227,7 @@ public sealed class PluginServiceTests : IDisposable
         }
 
         // The first cycles compile the server's own code.
-        long before = await CycleAsync(50), after = await CycleAsync(200);
+        long before = await CycleAsync(100), after = await CycleAsync(200);
         await Poll.UntilAsync(
             () => node.Process.ResidentMebibytes <= before * 1.1, seconds: 60, detail: () => $"{before} MiB became {after} MiB");
         TestContext.Current.TestOutputHelper!.WriteLine(

@@ -60,10 +60,26 @@ public sealed class PluginStatementTests : IDisposable
         await node.RefusesAsync("DROP PLUGIN p 1.0.0", "no such plugin `p:1.0.0`");
         await node.RefusesAsync("ALTER PLUGIN p 1.0.0 ENABLE", "Plugin `p:1.0.0` not found at instance");
         await node.RefusesAsync("ALTER PLUGIN p 1.0.0 DISABLE", "Plugin `p:1.0.0` not found at instance");
+        await node.EndsWithAsync("1.0.0 stop");
         Assert.Equal(["1.0.0 start", "1.0.0 listens True", "1.0.0 job begins", "1.0.0 job ends", "1.0.0 stop"], node.Events);
         await node.Audit.UntilAsync("drop_plugin", "name", "p");
         Assert.Equal(["q", "p", "p"], node.Audit.Of("create_plugin", "name"));
         Assert.Equal(["1.0.0"], node.Audit.Of("disable_plugin", "version"));
+    }
+
+    [Fact]
+    public async Task Statements_warn_of_what_they_leave_undone()
+    {
+        PluginNode node = await cluster.StartAsync("i1");
+        const string Migration = "-- pico.UP\nSELECT 1;";
+        await File.WriteAllTextAsync(Path.Combine(node.PutProbe("1.0.0"), "forgotten.sql"), Migration);
+        await node.WarnsAsync("CREATE PLUGIN p 1.0.0", "forgotten.sql will not run");
+        await node.RunAsync("ALTER PLUGIN p 1.0.0 ADD SERVICE first TO TIER default");
+        await node.WarnsAsync("ALTER PLUGIN p 1.0.0 ENABLE", "service `second` has no tier");
+        await node.RefusesAsync("ALTER PLUGIN p 1.0.0 SET first.label = '123'", "Path: $.label. Put the value in double quotes");
+        node.PutProbe("2.0.0", migrations: [Migration]);
+        await node.RunAllAsync("CREATE PLUGIN p 2.0.0", "ALTER PLUGIN p MIGRATE TO 2.0.0");
+        await node.WarnsAsync("DROP PLUGIN p 2.0.0", "the migrations 1.sql stay applied");
     }
 
     [Fact]
@@ -134,7 +150,7 @@ public sealed class PluginStatementTests : IDisposable
         await node.RunAllAsync(
             "ALTER PLUGIN p 1.0.0 SET first.number = '2', first.label = 'it''s \"so\" secret'",
             "ALTER PLUGIN p 1.0.0 SET first.number = '3', first.label = '\"7\"', first.nested = '{\"a\": 2, \"deep\": {\"b\": null}}'");
-        Assert.Equal(["1.0.0 options 1>2 it's \"so\" secret", "1.0.0 options 2>3 7"], node.Events[^2..]);
+        await node.EndsWithAsync("1.0.0 options 1>2 it's \"so\" secret", "1.0.0 options 2>3 7");
 
         string file = cluster.Sub("probe.yaml");
         await File.WriteAllTextAsync(file, "first:\n  number: 4\n  label: '7'\n");
