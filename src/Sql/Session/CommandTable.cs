@@ -87,10 +87,10 @@ internal static class CommandTable
         Tag<PluginStatement>((on, statement) => on.Plugins.RunAsync(statement)),
         Tag<CheckpointStatement>((on, _) => on.Ddl.System.CheckpointAsync()),
         Tag<VacuumStatement>((on, vacuum) => on.Ddl.System.VacuumAsync(vacuum)),
-        Rows<BackupStatement>((on, backup, _, _) => on.Backup.BackupAsync(backup)),
-        Rows<BackupDatabaseStatement>((on, backup, _, _) => on.OwnerBackups.BackupAsync(backup)),
-        Tag<RestoreDatabaseStatement>((on, restore) => on.OwnerBackups.RestoreAsync(restore)),
-        Now<RestoreStatement>((on, _) => on.Restore.Refuse()),
+        Rows<BackupStatement>((on, backup, _, _) => on.Backups.OfCluster.BackupAsync(backup)),
+        Rows<BackupDatabaseStatement>((on, backup, _, _) => on.Backups.OfOwner.BackupAsync(backup)),
+        Tag<RestoreDatabaseStatement>((on, restore) => on.Backups.OfOwner.RestoreAsync(restore)),
+        Now<RestoreStatement>((on, _) => on.Backups.Restore.Refuse()),
 
         // Statements that run other statements
         Rows<DoStatement>((on, block, _, _) => on.Blocks.RunAsync(block)),

@@ -17,13 +17,9 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required ExplainCommand Explain { get => AtHome(field); init; }
 
-    public required BackupCommands Backup { get => AtHome(field); init; }
-
-    public required OwnerBackupCommands OwnerBackups { get => AtHome(field); init; }
+    public required BackupFamily Backups { get => AtHome(field); init; }
 
     public required PluginCommands Plugins { get => AtHome(field); init; }
-
-    public required RestoreCommand Restore { get => AtHome(field); init; }
 
     public required TwoPhaseCommands TwoPhase { get => AtHome(field); init; }
 
@@ -56,3 +52,6 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
         return family;
     }
 }
+
+/// <summary>The commands that make and restore backups.</summary>
+internal sealed record BackupFamily(BackupCommands OfCluster, OwnerBackupCommands OfOwner, RestoreCommand Restore);

@@ -154,10 +154,11 @@ internal sealed class SessionParts
             Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),
             Explain = explainer,
             Snapshots = core.Evaluation.FindFeature<SessionSnapshots>()!,
-            Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
-            OwnerBackups = new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
+            Backups = new BackupFamily(
+                new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
+                new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
+                new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users)),
             Plugins = new PluginCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner, Ddl),
-            Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),
             TwoPhase = new TwoPhaseCommands(
                 core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Runner, Control),
             Blocks = new TransactionalBlocks(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, core.Frame,

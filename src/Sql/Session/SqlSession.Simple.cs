@@ -119,7 +119,7 @@ public sealed partial class SqlSession
         }
 
         UtilityResult result = statement is RestoreStatement restore
-            ? await (await CommandsFor(restore)).Restore.RunAsync(restore, output).ConfigureAwait(false)
+            ? await (await CommandsFor(restore)).Backups.Restore.RunAsync(restore, output).ConfigureAwait(false)
             : await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
         if (result.Columns is not null)
         {

@@ -12,7 +12,7 @@ internal static class Layers
             "Types", "Parsing", "Functions", "Catalog", "Binding", "Deparsing", "Plans", "Distribution", "Planning", "Execution",
             "Routines", "SystemViews", "Commands", "Session",
         ],
-        ["PluginHost"] = ["Contracts", "Packages", "Loading", "Database", "Endpoints", "Services", "Statements", ""],
+        ["PluginHost"] = ["Contracts", "Packages", "Loading", "Database", "Services", "Endpoints", "Statements", ""],
         ["Server"] =
         [
             "Disk", "Platform", "Buckets", "Config", "Clients", "Metrics", "Tracing", "Peers", "Client", "Logging", "Audit", "Context",

@@ -223,7 +223,7 @@ internal sealed class SystemAccess(
         }
     }
 
-    long ISystemAccess.MarkRestorePoint(string name) => commands.Value.Backup.MarkRestorePoint(name);
+    long ISystemAccess.MarkRestorePoint(string name) => commands.Value.Backups.OfCluster.MarkRestorePoint(name);
 
     IEnumerable<string> ISystemAccess.ListeningChannels => transaction.Channels.Names;
 
