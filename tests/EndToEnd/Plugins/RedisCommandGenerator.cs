@@ -61,7 +61,7 @@ internal sealed class RedisCommandGenerator(int seed)
         return random.Next(200) switch
         {
             0 => [.. commands, "flushdb", "dbsize"],
-            1 => ["multi", .. commands, "flushall", Fill("rpush L V"), Fill("blpop L L 0"), "exec"],
+            1 => ["multi", .. commands, "flushall", Fill("rpush L V"), Fill("blpop L L 0.01"), "exec"],
             < 20 => ["multi", .. commands, "exec"],
 
             // WATCH does not notice a missing key that is created and deleted again.
