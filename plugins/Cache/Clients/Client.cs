@@ -131,6 +131,7 @@ internal sealed class Client(IPluginConnection connection, ClientState state, Su
             throw CommandException.Arity(name);
         }
 
+        own?.Check?.Invoke(request);
         if (User is null && own is not { IsBeforeLogin: true })
         {
             throw new CommandException("NOAUTH Authentication required.");

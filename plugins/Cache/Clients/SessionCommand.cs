@@ -19,7 +19,7 @@ internal sealed record SessionCommand(string Name, int Arity, Func<Client, byte[
         Simple("echo", 2, (_, request) => Reply.Of(request[1])),
         Simple("select", 2, Select),
         Simple("time", 1, (client, _) => ServerFacts.Time(client.Server.Rights.Time)),
-        Simple("client", -2, DescribeClient),
+        Simple("client", -2, DescribeClient) with { Check = CheckClientArity },
         Simple("info", -1, ServerFacts.Describe),
         Simple("config", -2, ServerFacts.Configuration),
         Simple("command", -1, (_, request) => ServerFacts.Commands(request)),
@@ -41,6 +41,9 @@ internal sealed record SessionCommand(string Name, int Arity, Func<Client, byte[
     public Permission Needs { get; init; }
 
     public bool IsBeforeLogin { get; init; }
+
+    /// <summary>Refuses a wrong subcommand before MULTI queues it.</summary>
+    public Action<byte[][]>? Check { get; init; }
 
     /// <summary>MULTI does not queue it.</summary>
     public bool IsImmediate { get; init; }
@@ -121,13 +124,20 @@ internal sealed record SessionCommand(string Name, int Arity, Func<Client, byte[
             : ServerFacts.Greeting(client.State.Id);
     }
 
-    private static Reply DescribeClient(Client client, byte[][] request) => (Bytes.Word(request[1]), request.Length) switch
+    private static void CheckClientArity(byte[][] request)
     {
-        ("id", 2) => Reply.Of(client.State.Id),
-        ("getname", 2) => Reply.Of(client.State.Name),
-        ("setname", 3) => SetName(client, request[2]),
-        (("id" or "getname" or "setname") and var known, _) => throw CommandException.Arity($"client|{known}"),
-        _ => throw UnknownSubcommand(request),
+        string name = Bytes.Word(request[1]);
+        if (request.Length != name switch { "id" or "getname" => 2, "setname" => 3, _ => throw UnknownSubcommand(request) })
+        {
+            throw CommandException.Arity($"client|{name}");
+        }
+    }
+
+    private static Reply DescribeClient(Client client, byte[][] request) => Bytes.Word(request[1]) switch
+    {
+        "id" => Reply.Of(client.State.Id),
+        "getname" => Reply.Of(client.State.Name),
+        _ => SetName(client, request[2]),
     };
 
     private static Reply SetName(Client client, byte[] name)
