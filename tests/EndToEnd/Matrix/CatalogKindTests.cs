@@ -16,8 +16,11 @@ public sealed partial class CatalogKindTests
     /// <summary>Only system tables are local. Two prefixes name locks, and only 0.2.0 writes the counter <c>sql:namespaces</c>.</summary>
     private static readonly string[] NotStored = ["DistributionKind.Local", "sql:key:", "sql:ddl:", "sql:namespaces"];
 
-    /// <summary>A seal forbids the DDL of the samples, so <see cref="IntegrityTests"/> restores a sealed cluster instead.</summary>
-    private static readonly string[] RestoredElsewhere = ["sql:seal:"];
+    /// <summary>
+    /// A seal forbids the DDL of the samples, so <see cref="IntegrityTests"/> restores a sealed cluster instead. A plugin must run after
+    /// a restore, which a dump cannot show: see <see cref="Plugins.PluginClusterTests"/> and <see cref="Plugins.PluginPageTests"/>.
+    /// </summary>
+    private static readonly string[] RestoredElsewhere = ["sql:seal:", "sql:plugins", "sql:plugin:"];
 
     [Fact]
     public async Task Every_kind_has_a_sample()

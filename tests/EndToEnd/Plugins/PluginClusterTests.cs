@@ -207,7 +207,7 @@ public sealed class PluginClusterTests : IDisposable
         await node.InstallProbeAsync();
         await node.RunAsync("SELECT pico_create_restore_point('first')");
         node.PutProbe("2.0.0");
-        await node.RunAllAsync("CREATE PLUGIN p 2.0.0", "ALTER PLUGIN p 2.0.0 ENABLE", "DROP PLUGIN p 1.0.0", "BACKUP");
+        await node.RunAllAsync("CREATE PLUGIN p 2.0.0", "ALTER PLUGIN p 2.0.0 ENABLE", "DROP PLUGIN p 1.0.0", "BACKUP INCREMENTAL");
         await node.Process.StopAsync();
 
         string[] restore = ["restore", "--path", backups];

@@ -48,10 +48,10 @@ public sealed class PluginServiceTests : IDisposable
             CREATE TABLE k (a int, b text, c bool, d bytea, e uuid, PRIMARY KEY (a, b, c, d, e));
             INSERT INTO k VALUES (7, 'x', true, '\x01', '01234567-89ab-cdef-0123-456789abcdef');
             CREATE USER ann PASSWORD 'T0psecret' USING md5; CREATE USER bob PASSWORD 'T0psecret'; CREATE ROLE staff;
-            CREATE USER carl PASSWORD 'T0psecret'; ALTER USER carl NOLOGIN
+            CREATE USER carl PASSWORD 'T0psecret'; ALTER USER carl NOLOGIN; CREATE USER dora PASSWORD 'T0psecret' USING chap-sha1
             """);
         Assert.Equal($"{await node.RunAsync("SELECT bucket_id FROM k")}", await node.ProbeAsync("bucket"));
-        (string, string)[] logins = [("ann", "ann"), ("bob", "bob"), ("staff", "no"), ("carl", "no"), ("nobody", "no")];
+        (string, string)[] logins = [("ann", "ann"), ("bob", "bob"), ("staff", "no"), ("carl", "no"), ("nobody", "no"), ("dora", "dora")];
         foreach ((string user, string answer) in logins)
         {
             Assert.Equal(answer, await node.ProbeAsync($"login?user={user}&password=T0psecret"));
@@ -64,6 +64,10 @@ public sealed class PluginServiceTests : IDisposable
         Assert.Equal(["500", "404"], [await node.GetAsync("/plugins/p/throw"), await node.GetAsync("/plugins/p/none")]);
         Assert.Contains("\nplugin_p_first_ballast_bytes 1048576\n", await node.GetAsync("/metrics"));
         Assert.Equal(0L, await node.RunAsync(Poisoned));
+        using var page = new PageClient($"http://127.0.0.1:{node.HttpPort}");
+        await page.LogInAsync("admin");
+        Assert.Equal("[\"p 1.0.0\"]", (await page.AskAsync("/api/v1/cluster"))["plugins"]!.ToJsonString());
+        Assert.Equal("[\"first\"]", (await page.AskAsync("/api/v1/tiers"))[0]!["services"]!.ToJsonString());
 
         await node.RunAsync("ALTER PLUGIN p 1.0.0 DISABLE");
         Assert.DoesNotContain("plugin_p_", await node.GetAsync("/metrics"));
