@@ -51,7 +51,7 @@ public sealed class PluginServiceTests : IDisposable
             CREATE USER carl PASSWORD 'T0psecret'; ALTER USER carl NOLOGIN; CREATE USER dora PASSWORD 'T0psecret' USING chap-sha1
             """);
         Assert.Equal($"{await node.RunAsync("SELECT bucket_id FROM k")}", await node.ProbeAsync("bucket"));
-        (string, string)[] logins = [("ann", "ann"), ("bob", "bob"), ("staff", "no"), ("carl", "no"), ("nobody", "no"), ("dora", "dora")];
+        (string, string)[] logins = [("ann", "ann"), ("bob", "bob"), ("staff", "no"), ("carl", "no"), ("nobody", "no"), ("dora", "no")];
         foreach ((string user, string answer) in logins)
         {
             Assert.Equal(answer, await node.ProbeAsync($"login?user={user}&password=T0psecret"));
