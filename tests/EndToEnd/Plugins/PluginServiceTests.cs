@@ -66,8 +66,8 @@ public sealed class PluginServiceTests : IDisposable
         Assert.Equal(0L, await node.RunAsync(Poisoned));
         using var page = new PageClient($"http://127.0.0.1:{node.HttpPort}");
         await page.LogInAsync("admin");
-        Assert.Equal("[\"p 1.0.0\"]", (await page.AskAsync("/api/v1/cluster"))["plugins"]!.ToJsonString());
-        Assert.Equal("[\"first\"]", (await page.AskAsync("/api/v1/tiers"))[0]!["services"]!.ToJsonString());
+        Assert.Equal("[\"p 1.0.0\"]", (await page.AskAsync("cluster"))["plugins"]!.ToJsonString());
+        Assert.Equal("[\"first\"]", (await page.AskAsync("tiers"))[0]!["services"]!.ToJsonString());
 
         await node.RunAsync("ALTER PLUGIN p 1.0.0 DISABLE");
         Assert.DoesNotContain("plugin_p_", await node.GetAsync("/metrics"));
