@@ -35,7 +35,7 @@ internal sealed class CallDispatch(ServiceTable table, IPluginCluster cluster)
         }
         finally
         {
-            service.Calls.Leave();
+            service.Calls.Exit();
         }
     }
 

@@ -85,7 +85,7 @@ internal sealed class ListenerPorts(IPluginInstance instance, ServiceTable table
         }
         finally
         {
-            service.Requests.Leave();
+            service.Requests.Exit();
         }
     }
 

@@ -86,7 +86,7 @@ internal sealed class PluginRoutes(ServiceTable table)
 
                 context.Request.RouteValues = values;
                 await RunAsync(service, answer, context);
-                service.Requests.Leave();
+                service.Requests.Exit();
                 return true;
             }
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Picodata.Core;
 using Picodata.Plugins;
 
 namespace Picodata.PluginHost;
@@ -45,9 +46,9 @@ internal sealed class RunningService
     public IServiceMeters Meters { get; }
 
     /// <summary>HTTP requests and connections.</summary>
-    public InFlight Requests { get; } = new();
+    public CallsInProgress Requests { get; } = new();
 
-    public InFlight Calls { get; } = new();
+    public CallsInProgress Calls { get; } = new();
 
     public IServiceProvider Container => container!;
 
