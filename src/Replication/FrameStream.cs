@@ -7,14 +7,15 @@ namespace Picodata.Replication;
 /// <summary>
 /// Frames over a stream (<see cref="ReplicationWire"/>). One thread writes and one reads at a time; a frame that was read is valid until the next.
 /// </summary>
-internal sealed class FrameStream(Stream stream) : IDisposable
+/// <param name="silence">Begins anew with each piece of a large frame, and does not run while the reader works on large rows.</param>
+internal sealed class FrameStream(Stream stream, SilenceLimit? silence = null) : IDisposable
 {
     /// <summary>Larger rows are compressed or sent in pieces of this size, so that no buffer holds a copy of them.</summary>
     private const int PieceSize = 1 << 20;
 
     private readonly MsgPackWriter outgoing = new(4096);
     private readonly MsgPackWriter unpacked = new(256);
-    private readonly FrameReader reader = new(stream, ReplicationWire.MaxFrame);
+    private readonly FrameReader reader = new(stream, ReplicationWire.MaxFrame, silence is null ? null : silence.Begin);
     private ZstdCodec? codec;
 
     public Stream Stream => stream;
@@ -29,6 +30,7 @@ internal sealed class FrameStream(Stream stream) : IDisposable
     public ValueTask<bool> ReadAsync(CancellationToken cancel)
     {
         unpacked.Clear();
+        silence?.Resume();
         return reader.ReadAsync(cancel);
     }
 
@@ -94,6 +96,8 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         int length = BinaryPrimitives.ReadInt32LittleEndian(span[(headLength - 8)..]);
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(span[(headLength - 4)..]);
         ReadOnlyMemory<byte> rows = Body[headLength..];
+        if (Math.Max(length, rows.Length) > PieceSize)
+            silence?.Suspend();
         if (length != 0)
         {
             unpacked.Clear();

@@ -117,7 +117,8 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
             using LogCatchUp? log = database.OpenCatchUp(cursor, commit);
             if (log is null)
                 return false;
-            while (log.TryRead(CopySender.FrameBytes, out ReadOnlyMemory<byte> rows))
+            var reader = new HeartbeatReader(log, frames, time, cancel);
+            while (await reader.ReadAsync(CopySender.FrameBytes, [primary.Term, cursor]).ConfigureAwait(false) is { IsEmpty: false } rows)
                 await SendAsync(rows, log.LastLsn, cancel).ConfigureAwait(false);
             return true;
         }

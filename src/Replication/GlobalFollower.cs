@@ -39,7 +39,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
         Stream stream = await network.OpenAsync(address, Service, new GlobalOpening(cluster, name, position).Encode(), silence.Token).ConfigureAwait(false);
         await using (stream.ConfigureAwait(false))
         {
-            using var frames = new FrameStream(stream);
+            using var frames = new FrameStream(stream, silence);
             Task asking = AskAsync(stream, silence.Token);
             try
             {

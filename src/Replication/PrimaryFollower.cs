@@ -116,12 +116,16 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         Stream stream = await network.OpenAsync(primary.Address, ReplicationWire.Service, opening.Encode(), silence.Token).ConfigureAwait(false);
         await using (stream.ConfigureAwait(false))
         {
-            using var frames = new FrameStream(stream);
+            using var frames = new FrameStream(stream, silence);
             Task acknowledging = AcknowledgeAsync(stream, silence.Token);
             try
             {
                 while (await frames.ReadAsync(silence.Token).ConfigureAwait(false) && Take(frames))
                     silence.Begin();
+            }
+            catch (OperationCanceledException) when (silence.IsOver && !cancel.IsCancellationRequested)
+            {
+                throw new IOException($"it has sent nothing for {ReplicationWire.Silence.TotalSeconds:F0} s");
             }
             finally
             {

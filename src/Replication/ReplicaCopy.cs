@@ -60,7 +60,7 @@ public static class ReplicaCopy
             Stream stream = await network.OpenAsync(request.PrimaryAddress, ReplicationWire.Service, opening.Encode(), silence.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
             {
-                using var frames = new FrameStream(stream);
+                using var frames = new FrameStream(stream, silence);
                 return await ReceiveAsync(request, frames, silence).ConfigureAwait(false);
             }
         }

@@ -219,7 +219,9 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
         bool any = false;
         long distance = long.MaxValue, writtenBefore = primary.Written, begun = time.GetTimestamp();
         bool rests = true;
-        while (log.TryRead(rests ? RestingBatch : FileBatch, out ReadOnlyMemory<byte> rows))
+        var reader = new HeartbeatReader(log, frames, time, cancel);
+        while (await reader.ReadAsync(rests ? RestingBatch : FileBatch, [primary.Term, cursor, primary.CommitLsn]).ConfigureAwait(false)
+            is { IsEmpty: false } rows)
         {
             any = true;
             await SendAsync(cursor, log.LastLsn, rows, cancel).ConfigureAwait(false);

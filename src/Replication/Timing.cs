@@ -19,6 +19,7 @@ internal sealed class SilenceLimit : IDisposable
     private readonly TimeSpan limit;
     private readonly CancellationTokenSource silence;
     private readonly CancellationTokenSource all;
+    private bool isSuspended;
 
     /// <param name="others">End it as well.</param>
     public SilenceLimit(TimeSpan limit, TimeProvider time, params ReadOnlySpan<CancellationToken> others)
@@ -32,7 +33,25 @@ internal sealed class SilenceLimit : IDisposable
     public CancellationToken Token => all.Token;
 
     /// <summary>The peer has moved: the limit begins anew.</summary>
-    public void Begin() => silence.CancelAfter(limit);
+    public void Begin()
+    {
+        isSuspended = false;
+        silence.CancelAfter(limit);
+    }
+
+    /// <summary>Stops the clock during own work, which says nothing about the peer.</summary>
+    public void Suspend()
+    {
+        isSuspended = true;
+        silence.CancelAfter(Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Begins anew if it is suspended.</summary>
+    public void Resume()
+    {
+        if (isSuspended)
+            Begin();
+    }
 
     /// <summary>Ends it without waiting for the limit.</summary>
     public Task EndAsync() => all.CancelAsync();

@@ -6,7 +6,8 @@ namespace Picodata.Core;
 /// Reads frames from a stream between instances: the length of what follows (4 bytes, little-endian), the kind (1 byte), the body. One thread at a time; a frame is valid until the next one is asked for.
 /// </summary>
 /// <param name="mostBytes">Longer bodies are <see cref="InvalidDataException"/>.</param>
-public sealed class FrameReader(Stream stream, int mostBytes)
+/// <param name="onPiece">Called when a part of a frame has arrived and more is awaited.</param>
+public sealed class FrameReader(Stream stream, int mostBytes, Action? onPiece = null)
 {
     private const int HeadLength = 5, SmallBuffer = 16 << 10;
 
@@ -62,6 +63,8 @@ public sealed class FrameReader(Stream stream, int mostBytes)
             if (read == 0)
                 return end == begin ? false : throw new EndOfStreamException("the stream ended in the middle of a frame");
             end += read;
+            if (end - begin < count)
+                onPiece?.Invoke();
         }
         return true;
     }

@@ -15,6 +15,9 @@ public sealed class WatchedFileSystem(IFileSystem inner) : IFileSystem
     /// <summary>Called before every operation that changes something.</summary>
     public Action<DiskOperation>? Before { get; set; }
 
+    /// <summary>Called with the path of each file that is opened for reading.</summary>
+    public Action<string>? OnOpenRead { get; set; }
+
     /// <summary>Called with the offset and length of each <see cref="IFile.StartWriteback"/>.</summary>
     public Action<long, long>? OnWriteback { get; set; }
 
@@ -24,7 +27,11 @@ public sealed class WatchedFileSystem(IFileSystem inner) : IFileSystem
     /// <summary>Forgets <see cref="FoundFull"/>.</summary>
     public void Forget() => refused.Clear();
 
-    public IFile OpenRead(string path) => inner.OpenRead(path);
+    public IFile OpenRead(string path)
+    {
+        OnOpenRead?.Invoke(path);
+        return inner.OpenRead(path);
+    }
 
     public IFile OpenReadWrite(string path) => new WatchedFile(this, inner.OpenReadWrite(path));
 
