@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 using static Picodata.Unit.Sql.Transactions.Sessions;
@@ -166,7 +167,7 @@ public sealed class ForeignKeyTests
     [InlineData(1, "on delete cascade on update cascade")]
     [InlineData(3, "on delete set null initially deferred")]
     [InlineData(3, "on delete cascade on update cascade")]
-    public Task No_long_interleaving_leaves_an_orphan(int replicasets, string clauses) => RaceAsync(replicasets, clauses, 5000);
+    public Task No_long_interleaving_leaves_an_orphan(int replicasets, string clauses) => RaceAsync(replicasets, clauses, Soak.Count(5000));
 
     /// <summary>Four sessions in all isolation levels write a few parents and children. Each looks for orphans behind every transaction.</summary>
     private static async Task RaceAsync(int replicasets, string clauses, int rounds)
