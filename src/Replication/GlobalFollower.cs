@@ -45,6 +45,10 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
             {
                 await TakeAsync(frames, database, copy, silence).ConfigureAwait(false);
             }
+            catch (OperationCanceledException) when (silence.IsOver && !cancel.IsCancellationRequested)
+            {
+                throw silence.Error();
+            }
             finally
             {
                 await silence.EndAsync().ConfigureAwait(false);

@@ -125,7 +125,7 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
             }
             catch (OperationCanceledException) when (silence.IsOver && !cancel.IsCancellationRequested)
             {
-                throw new IOException($"it has sent nothing for {ReplicationWire.Silence.TotalSeconds:F0} s");
+                throw silence.Error();
             }
             finally
             {

@@ -59,6 +59,9 @@ internal sealed class SilenceLimit : IDisposable
     /// <summary>The peer was silent for too long.</summary>
     public bool IsOver => silence.IsCancellationRequested;
 
+    /// <summary>Replaces the cancellation when the limit is over, because that names no cause.</summary>
+    public IOException Error() => new($"no progress for {limit.TotalSeconds:F0} s");
+
     public void Dispose()
     {
         all.Dispose();
