@@ -239,7 +239,9 @@ internal static class TypeDdl
             { IsUserDefined: false } => ("it is required by the database system", null),
             { Element: { } element } => ($"type {element.DisplayName} requires it", $"type {element.DisplayName}"),
             { Definition: MultirangeType { Whole: var range } } => ($"type {range.DisplayName} requires it", $"type {range.DisplayName}"),
-            _ => ($"table {type.DisplayName} requires it", $"table {type.DisplayName}"),
+            { Definition: CompositeType { Relation.Word: var word } } =>
+                ($"{word} {type.DisplayName} requires it", $"{word} {type.DisplayName}"),
+            _ => ("it is required by the database system", null),
         };
         string verb = isDrop ? "drop" : "alter";
         throw new DbException(
