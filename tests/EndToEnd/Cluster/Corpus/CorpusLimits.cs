@@ -20,6 +20,7 @@ internal static class CorpusLimits
         new("ddl.txt", "in tier nosuch", "the hint names the tiers, and this cluster has two"),
         new("dialect.txt", "from _pico_instance", OtherInstances),
         new("partial-indexes.sql", "pi_late_half", "without the distribution key it is built under a lock, and leaves no invalid index"),
+        new("partial-indexes.sql", "select attnum, attname", "a placed table gets a gap in its column numbers (docs/sql/migrations.md)"),
         new("plpgsql.sql", "pl_add(id + 10), pl_count()", "once a table is spread, a STABLE function takes a new view for each statement (docs/sql/functions.md)"),
         new("prepared.txt", "backup", "the script's engine has no directory, and refuses BACKUP"),
         new("users.txt", "from _pico_instance", OtherInstances),
