@@ -416,11 +416,7 @@ internal sealed partial class AlterTable
             context.Reload();
         }
 
-        foreach (SequenceDef sequence in DropDdl.OwnedBy(context, table).Where(sequence => sequence.OwnerColumnNumber == ordinal + 1))
-        {
-            SequenceDdl.Delete(context, sequence);
-        }
-
+        DropSequencesOf(ordinal, drop.IsCascade);
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
         CheckDef[] checks = [.. extras.Checks.Where(check => !Names(check.Text, drop.Column))];
         if (checks.Length != extras.Checks.Count)
@@ -685,12 +681,23 @@ internal sealed partial class AlterTable
             return;
         }
 
-        foreach (SequenceDef sequence in DropDdl.OwnedBy(context, table).Where(sequence => sequence.OwnerColumnNumber == ordinal + 1))
+        DropSequencesOf(ordinal, isCascade: false);
+        context.PutTable(table, table.Name, Changed(ordinal, old => old with { Identity = IdentityKind.None, DefaultText = null }));
+    }
+
+    /// <summary>Drops the sequences that a column owns. The caller removes the column's default, also in the partitions.</summary>
+    private void DropSequencesOf(int ordinal, bool isCascade)
+    {
+        string name = table.Columns[ordinal].Name;
+        SequenceDef[] owned = [.. DropDdl.OwnedBy(context, table).Where(sequence => sequence.OwnerColumnNumber == ordinal + 1)];
+        foreach (SequenceDef sequence in owned)
         {
-            SequenceDdl.Delete(context, sequence);
+            SequenceDependents.Drop(context, sequence, isCascade, losesDefault: (other, column) =>
+                column.Name == name && (other.Oid == table.Oid || PartitionDdl.IsBelowOneOf(context, other, [table])));
+            Reload();
         }
 
-        context.PutTable(table, table.Name, Changed(ordinal, old => old with { Identity = IdentityKind.None, DefaultText = null }));
+        Array.ForEach(owned, sequence => SequenceDdl.Delete(context, sequence));
     }
 
     // ---- constraints

@@ -8,7 +8,10 @@ internal static class SequenceDependents
 {
     /// <summary>Before the sequence goes: they go too with CASCADE, else 2BP01.</summary>
     /// <param name="isDropped">True for the tables that go with it.</param>
-    public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, Func<TableDef, bool>? isDropped = null)
+    /// <param name="losesDefault">True for the columns whose default the caller removes.</param>
+    public static void Drop(
+        DdlContext context, SequenceDef sequence, bool isCascade, Func<TableDef, bool>? isDropped = null,
+        Func<TableDef, ColumnDef, bool>? losesDefault = null)
     {
         string what = $"sequence {sequence.Name}";
         foreach (uint oid in context.Catalog.StoredQueries.Where(view => Names(context, view.Text, sequence)).Select(view => view.Oid)
@@ -23,13 +26,13 @@ internal static class SequenceDependents
         }
 
         foreach (TableDef found in context.Catalog.Relations.OfType<TableDef>().Where(table =>
-            table.Columns.Select(column => column.DefaultText).Concat(table.Checks.Select(check => check.Text)).Any(text => Names(context, text, sequence))
+            (Drawing(table).Any() || table.Checks.Any(check => Names(context, check.Text, sequence)))
             && isDropped?.Invoke(table) != true).ToArray())
         {
             // the statement may have changed it already
             context.Reload();
             var table = (TableDef)context.Catalog.FindRelation(found.Oid)!;
-            ColumnDef[] columns = [.. table.Columns.Where(column => Names(context, column.DefaultText, sequence))];
+            ColumnDef[] columns = [.. Drawing(table)];
             CheckDef[] checks = [.. table.Checks.Where(check => Names(context, check.Text, sequence))];
             Array.ForEach(columns, column => Ask($"default value for column {column.Name} of table {table.Name}", isCascade && column is { Identity: IdentityKind.None, IsHidden: false }));
             Array.ForEach(checks, check => Ask($"constraint {check.Name} on table {table.Name}", isCascade));
@@ -37,6 +40,9 @@ internal static class SequenceDependents
             context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Checks = [.. table.Checks.Except(checks)] });
             context.PutTable(table, table.Name, [.. table.Columns.Select(column => columns.Contains(column) ? column with { DefaultText = null } : column)]);
         }
+
+        IEnumerable<ColumnDef> Drawing(TableDef table) =>
+            table.Columns.Where(column => Names(context, column.DefaultText, sequence) && losesDefault?.Invoke(table, column) != true);
 
         void Ask(string dependent, bool mayGo)
         {
