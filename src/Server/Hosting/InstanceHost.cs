@@ -139,21 +139,9 @@ internal sealed class InstanceHost
     {
         audit.Tell(new AuditEvent("init_audit", AuditSeverity.Low, "admin", "audit log is ready"));
         audit.Tell(new AuditEvent("local_startup", AuditSeverity.Low, "admin", "instance is starting"));
-        bool isNew;
         await using var instance = new ClusterInstance(config, recovery, loggers, metrics, Die, audit);
         reloading = instance.Reloading;
-        using (new RealFileSystem().LockDirectory(config.InstanceDir))
-        {
-            // a second process in the directory is told of the first, not of a port that is taken
-            audit.KeepChainIn(config.InstanceDir);
-            RestorePlace.FinishInterrupted(new RealFileSystem(), config.InstanceDir, InstanceFiles.Identity);
-            isNew = !InstanceData.IsIn(new RealFileSystem(), config.InstanceDir);
-            if (isNew)
-            {
-                InstanceData.RequireNoneBelow(new RealFileSystem(), config.InstanceDir);
-            }
-            FileRights.Settle(config, isNew, log);
-        }
+        bool isNew = PrepareDirectory();
 
         // refused before anything is written
         using var socket = new SocketPath(config.AdminSocket);
@@ -164,8 +152,10 @@ internal sealed class InstanceHost
         {
             await instance.StartAsync(stop);
         }
-        catch (OperationCanceledException) when (instance.Ordered is not null && !stop.IsCancellationRequested)
+        catch (Exception abandoned) when (instance.Ordered is not null && !stop.IsCancellationRequested)
         {
+            // The operator was told that the order is taken. A refusal by a peer can arrive before the cancellation is noticed.
+            log.LogDebug("the start is abandoned for a recovery: {Reason}", abandoned.Message);
             return (0, instance.Ordered);
         }
 
@@ -206,6 +196,22 @@ internal sealed class InstanceHost
 
         log.LogCritical("the instance is exiting: {Reason}", await end);
         return (1, null);
+    }
+
+    /// <summary>True if the directory holds no instance yet.</summary>
+    private bool PrepareDirectory()
+    {
+        // a second process in the directory is told of the first, not of a port that is taken
+        using IDisposable held = new RealFileSystem().LockDirectory(config.InstanceDir);
+        audit.KeepChainIn(config.InstanceDir);
+        RestorePlace.FinishInterrupted(new RealFileSystem(), config.InstanceDir, InstanceFiles.Identity);
+        bool isNew = !InstanceData.IsIn(new RealFileSystem(), config.InstanceDir);
+        if (isNew)
+        {
+            InstanceData.RequireNoneBelow(new RealFileSystem(), config.InstanceDir);
+        }
+        FileRights.Settle(config, isNew, log);
+        return isNew;
     }
 
     /// <summary>Only after a start has succeeded, so that a refused configuration never replaces the one that worked.</summary>
