@@ -7,7 +7,7 @@ namespace Picodata.Replication;
 /// <summary>
 /// Frames over a stream (<see cref="ReplicationWire"/>). One thread writes and one reads at a time; a frame that was read is valid until the next.
 /// </summary>
-/// <param name="silence">Begins anew with each piece of a large frame, and does not run while the reader works on large rows.</param>
+/// <param name="silence">Restarts with each piece of a large frame, and does not run while the reader works on large rows.</param>
 internal sealed class FrameStream(Stream stream, SilenceLimit? silence = null) : IDisposable
 {
     /// <summary>Larger rows are compressed or sent in pieces of this size, so that no buffer holds a copy of them.</summary>

@@ -46,7 +46,7 @@ internal sealed class SilenceLimit : IDisposable
         silence.CancelAfter(Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Begins anew if it is suspended.</summary>
+    /// <summary>Restarts the limit if it is suspended.</summary>
     public void Resume()
     {
         if (isSuspended)
