@@ -6,7 +6,10 @@ namespace Picodata.Sql;
 /// <summary>The user whose rights stored expressions run with, and the schema of the object that stores them.</summary>
 internal readonly record struct CodeOwner(uint User, uint Schema)
 {
-    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid);
+    /// <summary>False for expressions that the running statement contains. Another user may have stored the others.</summary>
+    public bool IsStored { get; private init; }
+
+    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true };
 }
 
 /// <summary>
@@ -15,7 +18,7 @@ internal readonly record struct CodeOwner(uint User, uint Schema)
 ///
 /// 1. While DDL runs, no stored function is called before an identity is named.
 /// 2. The caller cannot get the owner's rights: his functions keep his rights, and his schemas leave the search path.
-/// 3. Admin's rights go only to admin's functions.
+/// 3. Admin's rights go only to admin's functions, also when admin maintains a table of its own.
 /// 4. Settings that the owner's code changes are restored afterwards.
 /// </summary>
 internal sealed class OwnerRights(SessionIdentity identity, SessionSettings settings)
@@ -36,13 +39,14 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
     public Scope Assume(CodeOwner owner, CatalogState catalog, bool isMaintenance)
     {
         uint caller = identity.ActorId;
-        if (caller == owner.User)
+        bool isOwn = caller == owner.User;
+        if (isOwn && !(caller == UserCatalog.Admin && isMaintenance && owner.IsStored))
         {
             return Enter(state with { IsUnnamed = false });
         }
 
         Scope scope = Enter(new State(new Loan(owner, caller, isMaintenance), IsUnnamed: false)) with { Mark = settings.Mark };
-        if (PathFor(owner, catalog) is { } path)
+        if (!isOwn && PathFor(owner, catalog) is { } path)
         {
             settings.Set(SessionPath.Setting, path, isLocal: true);
         }
@@ -67,7 +71,7 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
         // A DO block has no owner of its own.
         bool isUntrusted = state.Loan is { } loan && identity.Definer == loan.Owner.User && function.Id != 0
             && function.Owner != UserCatalog.Admin && (function.Owner == loan.Caller || loan.Owner.User == UserCatalog.Admin);
-        return isUntrusted ? state.Loan!.Caller : identity.Definer;
+        return !isUntrusted ? identity.Definer : state.Loan!.Caller == UserCatalog.Admin ? function.Owner : state.Loan.Caller;
     }
 
     /// <summary>Throws 42501 while an owner's code runs for another user's DDL.</summary>
