@@ -44,23 +44,25 @@ internal static class IndexDdl
             return null;
         }
 
-        RequireRightToCompute(context, table, definition);
+        RequireRightToIndex(context, table, definition, statement.IsUnique);
         return (table, name, definition);
     }
 
     /// <summary>
     /// The right to create tables allows plain indexes on all of them. The errors of an expression show values, and a stored function
-    /// runs with the rights of everybody who writes the table.
+    /// runs with the rights of everybody who writes the table. A unique index shows duplicates, and makes other users' writes fail.
     /// </summary>
-    private static void RequireRightToCompute(DdlContext context, TableDef table, IndexDefinition definition)
+    private static void RequireRightToIndex(DdlContext context, TableDef table, IndexDefinition definition, bool isUnique)
     {
-        if (!definition.IsComputed || context.Gate.May(AccessCommand.Alter, AccessObject.Of(table)))
+        if (!(definition.IsComputed || isUnique) || context.Gate.May(AccessCommand.Alter, AccessObject.Of(table)))
         {
             return;
         }
 
-        bool callsFunctions = SearchKey.CallsStoredFunction(IndexExpressions.Bind(context.Catalog, table, definition));
-        if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table, [-1]))
+        (UserCatalog users, uint user) = (context.Gate.Users, context.User.Id);
+        if ((definition.IsComputed && SearchKey.CallsStoredFunction(IndexExpressions.Bind(context.Catalog, table, definition)))
+            || !KeyLink.MayRead(users, user, table, [-1])
+            || (isUnique && !AccessGate.May(users, user, AccessCommand.LockForWriting, AccessObject.Of(table))))
         {
             context.Gate.Require(AccessCommand.Alter, table);
         }
