@@ -43,7 +43,8 @@ internal static class NamespaceGrants
 
     private static void Change(DdlContext ddl, UserStatementContext context, bool isRevoke, AccessObject target, UserEntry grantee, string privilege)
     {
-        if (privilege == "create" && target is { Class: AccessClass.Schema, Id: CatalogOids.Public } && context.ActorId == UserCatalog.Admin)
+        if (privilege == "create" && target is { Class: AccessClass.Schema, Id: CatalogOids.Public } && context.ActorId == UserCatalog.Admin
+            && (isRevoke || !context.HasPostgresRules))
         {
             // Picodata's right to create tables and procedures is that to create in public
             UserStatements.Change(context, isRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, "table", UserCatalog.AllObjects), grantee, null);

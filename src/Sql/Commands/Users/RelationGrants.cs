@@ -9,6 +9,12 @@ internal static class RelationGrants
 {
     private static readonly string[] OfColumns = ["read", "insert", "update", "references"];
 
+    /// <summary>By PostgreSQL's rules, GRANT ALL leaves out Picodata's rights to change and drop the object.</summary>
+    public static string[] ForDialect(UserStatementContext context, GrantStatement grant, string[] privileges) =>
+        context.HasPostgresRules && !grant.IsRevoke && grant.Privileges.Contains("all")
+            ? [.. privileges.Except(["create", "alter", "drop"]).Union(grant.Kind == ObjectKind.Table ? ["references"] : [])]
+            : privileges;
+
     /// <summary>
     /// A member before 0.3.0 knows only <c>write</c>. While there is one, a part of it means the whole, with a warning.
     /// </summary>

@@ -72,6 +72,7 @@ internal sealed class UserCommands(
             DefaultMethod = settings.Get("password_encryption") == "md5" ? PasswordMethod.Md5 : PasswordMethod.ScramSha256,
             Salt = instance.NewSalt,
             HasLdap = instance.HasLdap,
+            HasPostgresRules = settings.Types.Rules.ArePostgres,
             ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
             Now = context.Evaluation.ClockTimestamp(),
             LoginId = login.UserId,

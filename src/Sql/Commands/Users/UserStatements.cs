@@ -21,6 +21,9 @@ internal sealed record UserStatementContext(Transaction Transaction, UserCatalog
     /// <summary>This instance can check passwords at an LDAP server.</summary>
     public bool HasLdap { get; init; }
 
+    /// <summary>The session's dialect is PostgreSQL's, so a grant gives no more than it does there.</summary>
+    public bool HasPostgresRules { get; init; }
+
     /// <summary>16 random bytes for a salt.</summary>
     public required Func<byte[]> Salt { get; init; }
 
@@ -112,6 +115,7 @@ internal static class UserStatements
     public static string[] Stored(UserStatementContext context, GrantStatement grant)
     {
         string[] words = [.. grant.Privileges.Concat(grant.IsRevoke && grant.Privileges.Contains("all") ? ["references"] : []).SelectMany(word => Stored(word, grant.Kind)).Distinct()];
+        words = RelationGrants.ForDialect(context, grant, words);
         return RelationGrants.ForMembers(context, grant, PrivilegeRows.WriteParts.All(words.Contains) ? [.. words.Except(PrivilegeRows.WriteParts).Union([PrivilegeRows.Write])] : words);
     }
 
