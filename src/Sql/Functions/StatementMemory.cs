@@ -80,7 +80,7 @@ public sealed class StatementMemory
         if (Limit > 0 && Used > Limit)
         {
             throw new DbException(SqlStates.OutOfMemory, $"statement needs more than its limit of {Limit} bytes of memory",
-                hint: "reduce the rows that are sorted, grouped, joined or kept, or raise the limit");
+                hint: "reduce the rows that are sorted, grouped, joined or kept, or raise sql_statement_memory_max");
         }
 
         if (Used > taken + Portion)

@@ -102,7 +102,10 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("sql_strict_column_types", SystemParameterType.Bool, "true") { WhenMissing = Datum.False, Help = "New columns enforce their lengths and scales, as in PostgreSQL" },
         new(SessionPath.StrictParameter, SystemParameterType.Bool, "true") { WhenMissing = Datum.False, Help = "Each schema is a separate namespace, as in PostgreSQL" },
         new(MostPreparedTransactions, SystemParameterType.Unsigned, "0") { Max = 262143, Help = "Maximum number of prepared transactions (PREPARE TRANSACTION) at a time" },
-        new("sql_statement_timeout", SystemParameterType.Double, "0") { Help = "Seconds after which a statement is cancelled; 0: never" },
+        new("sql_statement_timeout", SystemParameterType.Double, "0")
+        {
+            Help = "Seconds after which a statement is cancelled, if statement_timeout is 0; 0: never",
+        },
         new("sql_statement_memory_max", SystemParameterType.Unsigned, "268435456") { Min = 1 << 20, Help = "Maximum memory of one statement, in bytes" },
         new("sql_statement_disk_max", SystemParameterType.Unsigned, "17179869184")
         {

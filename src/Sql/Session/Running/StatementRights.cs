@@ -111,7 +111,9 @@ internal sealed class StatementRights(
         bool maySignal = other.UserId != UserCatalog.Admin && transaction.Users.HasRightsOf(Actor.Id, PredefinedRoles.SignalBackend);
         if (Actor.Id != UserCatalog.Admin && other.UserId != Actor.Id && !maySignal)
         {
-            throw new DbException(SqlStates.InsufficientPrivilege, "must be admin or the same user to end another session's work");
+            throw new DbException(
+                SqlStates.InsufficientPrivilege, "must be admin or the same user to end another session's work",
+                hint: "members of pg_signal_backend may end the work of every user but admin");
         }
     }
 
