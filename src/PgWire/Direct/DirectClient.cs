@@ -199,7 +199,7 @@ internal sealed class DirectClient : IDisposable
             await PoolThread.Reach;
         }
 
-        byte[]? settings = InBlock || round.Named is not null ? null : session.Settings;
+        byte[]? settings = round.Named is null ? session.Settings : null;
         RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff, settings).ConfigureAwait(false);
         if (round.IsQuery && Status != TransactionStatus.Failed && finding.Keys.Deallocates is { } name && round.TryClose(name))
         {
@@ -306,7 +306,9 @@ internal sealed class DirectClient : IDisposable
         }
 
         NoteEnd();
-        return error.Length == 0 ? reply : reply with { Answer = [.. AnswerFrames.BeforeCommit(reply.Answer), .. error], HasError = true };
+        return error.Length == 0
+            ? reply
+            : reply with { Answer = [.. AnswerFrames.BeforeCommit(reply.Answer), .. error], HasError = true, Change = null };
     }
 
     private void NoteEnd()

@@ -48,6 +48,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="RoundTerms.Settings"/>
     public byte[]? Settings { get; init; }
 
+    /// <summary>It uses no tables, and is in no block. The owner is not told this.</summary>
+    public bool UsesOnlySession { get; init; }
+
     /// <inheritdoc cref="RoundTerms.Taken"/>
     public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];
 

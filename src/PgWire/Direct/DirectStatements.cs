@@ -46,7 +46,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
 
         rented?.GiveBack();
-        bool needsNoRows = request.OnlyDescribes || request.Settings is not null;
+        bool needsNoRows = request.OnlyDescribes || request.UsesOnlySession;
         return ReplyAsync(request, needsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
     }
 

@@ -42,6 +42,7 @@ internal static class RelayNotes
         {
             writer.CString(setting.Name);
             writer.CString(setting.Value);
+            writer.Byte((byte)(setting.IsLocal ? 1 : 0));
         });
         WriteList(writer, block?.Savepoints ?? [], savepoint =>
         {
@@ -90,7 +91,7 @@ internal static class RelayNotes
         TimeSpan attempt = TimeSpan.FromMicroseconds(message.Int64());
         (uint, long)[] taken = ReadList(ref message, (ref from) => ((uint)from.Int32(), from.Int64()));
         DrawnValue[] pending = ReadList(ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64()));
-        LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
+        BlockSetting[] settings = ReadList(ref message, (ref from) => new BlockSetting(from.CString(), from.CString(), from.Byte() != 0));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart), from.Int32()));
         Notification[] notifications = ReadList(ref message, (ref from) => new Notification(from.Int32(), from.CString(), from.CString()));

@@ -28,7 +28,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     /// <summary>Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
     /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, CALL and DO.</param>
-    /// <param name="settings">The session's, if the round may change it. Only a round without tables takes them along.</param>
+    /// <param name="settings">The session's, if the round may change it. Only a round that is likely to do so takes them along.</param>
     public async ValueTask<RoundRoute> FindAsync(
         RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts, byte[]? settings)
     {
@@ -66,11 +66,13 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             DirectBackoff BackoffOf(DirectStatement lead) =>
                 IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
 
-            if (settings is not null && UsesOnlySession(keys) && places.Nearest is { } holder)
+            if (settings is not null && request.Block is null && UsesOnlySession(keys) && places.Nearest is { } holder)
             {
                 DirectBackoff? ofPlan = keys.Found is [var lead, ..] ? BackoffOf(lead) : null;
-                return new RoundRoute(request with { Settings = settings }) { Owner = holder, Backoff = ofPlan };
+                return new RoundRoute(request with { Settings = settings, UsesOnlySession = true }) { Owner = holder, Backoff = ofPlan };
             }
+
+            request = keys.ChangesSession || request.Block is { ChangesSession: true } ? request with { Settings = settings } : request;
 
             // The bucket may depend on a sequence.
             if (keys.Found is [{ DrawsKey: true } insert] && places.OwnRows is { } rows && BackoffOf(insert).TryRoute()

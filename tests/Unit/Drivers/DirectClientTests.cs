@@ -97,7 +97,7 @@ public sealed class DirectClientTests : IAsyncLifetime
     [InlineData(true, true, true)]
     public async Task An_idle_block_is_due_when_an_owner_says_so_or_its_idle_time_is_limited(bool mayStay, bool hasLimit, bool isDue)
     {
-        LocalSetting[] settings = hasLimit ? [new("idle_in_transaction_session_timeout", "9000")] : [];
+        BlockSetting[] settings = hasLimit ? [new("idle_in_transaction_session_timeout", "9000")] : [];
         owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Settings = settings } });
         owners.Replies.Enqueue(new DirectReply(mayStay ? [] : null));
         await RunAsync($"begin; {Write}");

@@ -55,7 +55,7 @@ internal static class DirectValues
         ? null
         : new BlockState(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.ReadBoolean())
         {
-            Settings = ReadList(ref reader, static (ref from) => new LocalSetting(from.ReadString(), from.ReadString())),
+            Settings = ReadList(ref reader, static (ref from) => new BlockSetting(from.ReadString(), from.ReadString(), from.ReadBoolean())),
             Parts = ReadParts(ref reader),
             Savepoints = ReadList(ref reader, static (ref from) =>
                 new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from), (int)from.ReadInt64())),
@@ -81,6 +81,7 @@ internal static class DirectValues
         {
             to.WriteString(setting.Name);
             to.WriteString(setting.Value);
+            to.WriteBoolean(setting.IsLocal);
         });
         writer.WriteParts(block.Parts);
         writer.WriteList(block.Savepoints, static (to, savepoint) =>

@@ -35,7 +35,7 @@ internal sealed class SessionSettings
     /// <summary><c>pico_stmt_invalidation</c>, kept in the same way.</summary>
     public bool InvalidatesStatements { get; private set; }
 
-    /// <summary>Called before a change that outlasts the transaction, or needs the session's start-up values.</summary>
+    /// <summary>Called before a change takes lasting effect, or needs the session's start-up values.</summary>
     public Action? BeforeSessionChange { get; set; }
 
     /// <summary>True while a reported setting has another value than the client knows.</summary>
@@ -158,7 +158,7 @@ internal sealed class SessionSettings
             throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{fixedAtStart.Name}\" cannot be set after connection start", hint: "PGOPTIONS=\"-c name=value\" sets it for a new connection");
         }
 
-        if (BeforeSessionChange is { } before && (!isLocal || value is null || TryGet(name) is null))
+        if (BeforeSessionChange is { } before && (value is null || TryGet(name) is null))
         {
             before();
         }
@@ -180,25 +180,33 @@ internal sealed class SessionSettings
         }
     }
 
-    /// <summary>Adds the settings that were changed between two values of <see cref="Mark"/>, as they were at the second.</summary>
-    public void AddChanges(int from, int to, List<LocalSetting> target)
+    /// <summary>Adds the changes between two values of <see cref="Mark"/>, except those that a later one of them has made void.</summary>
+    public void AddChanges(int from, int to, List<BlockSetting> target)
     {
         for (int i = from; i < to; i++)
         {
-            string name = changes[i].Name;
-            int next = changes.FindIndex(i + 1, later => later.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-            if (next < 0 || next >= to)
+            Change change = changes[i];
+            if (changes.FindIndex(i + 1, to - i - 1, later => later.IsOf(change.Name) && (change.IsLocal || !later.IsLocal)) < 0)
             {
-                target.Add(new LocalSetting(name, next < 0 ? Get(name) : changes[next].OldValue!));
+                target.Add(ResultOf(i));
             }
         }
     }
 
-    /// <summary>Repeats a SET LOCAL that another session has checked.</summary>
-    public void Repeat(LocalSetting setting)
+    /// <summary>Changes the values that the open transaction has begun with, and repeats its changes on them. None may be a RESET.</summary>
+    public void Rebase(Action changeValues)
+    {
+        BlockSetting[] made = [.. Enumerable.Range(0, changes.Count).Select(ResultOf)];
+        RollbackTo(0);
+        changeValues();
+        Array.ForEach(made, setting => Store(setting.Name, setting.Value, setting.IsLocal));
+    }
+
+    /// <summary>Repeats a SET that another session has checked.</summary>
+    public void Repeat(BlockSetting setting)
     {
         memory?.Add(SettingsMemory.SizeOf(setting.Name, setting.Value) + (2 * SettingsMemory.SizeOf(setting.Name, null)));
-        Store(setting.Name, setting.Value, isLocal: true);
+        Store(setting.Name, setting.Value, setting.IsLocal);
     }
 
     /// <summary>RESET ALL.</summary>
@@ -216,6 +224,11 @@ internal sealed class SessionSettings
     /// <summary>The transaction was committed: T2.</summary>
     public void Commit()
     {
+        if (BeforeSessionChange is { } before && changes.Exists(change => !change.IsLocal))
+        {
+            before();
+        }
+
         for (int i = changes.Count - 1; i >= 0; i--)
         {
             if (changes[i].IsLocal && !SetAgainLater(i))
@@ -275,6 +288,13 @@ internal sealed class SessionSettings
     /// <summary>All settings that are reported at the start of a session.</summary>
     public IReadOnlyDictionary<string, string> Reported() =>
         SettingDef.All.Where(setting => setting.IsReported).ToDictionary(setting => setting.Name, setting => Show(setting.Name));
+
+    private BlockSetting ResultOf(int index)
+    {
+        Change change = changes[index];
+        int next = changes.FindIndex(index + 1, later => later.IsOf(change.Name));
+        return new BlockSetting(change.Name, next < 0 ? Get(change.Name) : changes[next].OldValue!, change.IsLocal);
+    }
 
     private void Settle(int changed)
     {
@@ -424,5 +444,8 @@ internal sealed class SessionSettings
         }
     }
 
-    private sealed record Change(string Name, string? OldValue, bool IsLocal);
+    private sealed record Change(string Name, string? OldValue, bool IsLocal)
+    {
+        public bool IsOf(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+    }
 }

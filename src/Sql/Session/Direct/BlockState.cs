@@ -15,8 +15,8 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Null in READ COMMITTED, and until its first query.</summary>
     public BlockSnapshot? Snapshot { get; init; }
 
-    /// <summary>Its SET LOCAL values, oldest first.</summary>
-    public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
+    /// <summary>What it has set, oldest first.</summary>
+    public IReadOnlyList<BlockSetting> Settings { get; init; } = [];
 
     /// <summary>One for each replicaset that has kept a round, oldest first.</summary>
     public IReadOnlyList<BlockPart> Parts { get; init; } = [];
@@ -33,6 +33,9 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>True when names may mean other objects in it than outside. The role decides which schemas of the path count.</summary>
     public bool HasOwnPath =>
         Settings.Count > 0 && Settings.Any(setting => setting.Name == SessionPath.Setting || SessionIdentity.Keeps(setting.Name));
+
+    /// <summary>True when its commit changes the settings of the session.</summary>
+    public bool ChangesSession => Settings.Count > 0 && Settings.Any(setting => !setting.IsLocal);
 
     /// <summary>For pg_stat_activity. Only the hand-over has it.</summary>
     public string LastText { get; init; } = "";

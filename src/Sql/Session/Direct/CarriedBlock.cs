@@ -62,7 +62,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
             return block;
         }
 
-        var changed = new List<LocalSetting>();
+        var changed = new List<BlockSetting>();
         var carried = new List<BlockSavepoint>();
         int mark = 0;
         foreach (Savepoint savepoint in savepoints)
@@ -91,6 +91,6 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     }
 
     /// <summary>Each round opens the block again, so the default transaction modes must not change.</summary>
-    private static bool MayTravel(LocalSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting
+    private static bool MayTravel(BlockSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting
         && setting.Name != "direct_statements" && !setting.Name.StartsWith("default_transaction_", StringComparison.Ordinal);
 }

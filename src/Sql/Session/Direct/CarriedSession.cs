@@ -5,6 +5,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// Lets a round change its client's session in a rented one (docs/internals/direct.md). A profile lacks what RESET goes back to. So the
 /// rented session takes all the client's settings when the round first needs them, and gets its own back afterwards.
+/// A plain SET needs them only when its transaction commits.
 /// </summary>
 internal sealed class CarriedSession(SessionSettings settings, RoundRefusal refusal, (uint User, uint Database) login) : ICarriedSession
 {
@@ -25,10 +26,12 @@ internal sealed class CarriedSession(SessionSettings settings, RoundRefusal refu
             return;
         }
 
-        // The client's settings would replace those that the round has set locally.
-        refusal.Require(ofClient is not null && settings.Mark == 0, HomeReason.Command);
-        own = StoredSettings.Write(settings, login);
-        StoredSettings.Read(ofClient!, settings, login);
+        refusal.Require(ofClient is not null, HomeReason.Command);
+        settings.Rebase(() =>
+        {
+            own = StoredSettings.Write(settings, login);
+            StoredSettings.Read(ofClient!, settings, login);
+        });
     }
 
     /// <summary>Notes what the client's session has to discard too.</summary>

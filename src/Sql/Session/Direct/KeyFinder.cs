@@ -36,6 +36,9 @@ public sealed class KeyFinder
     /// <summary>True when one of these probably needs more than the session's settings, if it runs outside of a block.</summary>
     public bool HasHomeCommands { get; private set; }
 
+    /// <summary>True when one of these is a SET that outlasts its transaction.</summary>
+    public bool ChangesSession { get; private set; }
+
     /// <summary>True when one of these sets the role. It needs the holder of a lease.</summary>
     public bool SetsRole { get; private set; }
 
@@ -146,7 +149,7 @@ public sealed class KeyFinder
         Found.Clear();
         Deallocates = null;
         core.Work.Watch!.End();
-        HasCommands = BeginsBlock = HasCalls = HasHomeCommands = SetsRole = hasLimit = hasPlanned = changesPath = false;
+        HasCommands = BeginsBlock = HasCalls = HasHomeCommands = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -166,6 +169,7 @@ public sealed class KeyFinder
         HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement;
         HasHomeCommands |= command is not (SetStatement or ResetStatement or ShowStatement or DiscardStatement or EmptyStatement
             or CloseCursorStatement { Cursor: null } or UnlistenStatement { Channel: null } or DeallocateStatement { Name: null });
+        ChangesSession |= command is SetStatement { Scope: SetScope.Session };
         SetsRole |= command is SetStatement set && SessionIdentity.Keeps(set.Name);
         BeginsBlock |= command is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
 

@@ -190,7 +190,10 @@ public sealed class RentedSession
 
         // The client's instance could not tell whether a value or a statement has come before or after the discard.
         Discards added = (admission.Draws.Drawn is [] ? 0 : Discards.Sequences) | (core.Statements.Count > 0 ? Discards.Statements : 0);
-        refusal.Require(round.Block is null && (client.Discards & added) == 0, HomeReason.Command);
+        refusal.Require((client.Discards & added) == 0, HomeReason.Command);
+
+        // The client's instance drops the change if a block's commit fails, and a discard has to outlast that.
+        refusal.Require(!core.Transaction.InBlock && (round.Block is null || client.Discards == Discards.None), HomeReason.Command);
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
             Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
