@@ -42,10 +42,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private readonly SessionOutput _output = new(connection, writer, reader);
     private bool _skipping;
 
-    /// <summary>Nothing but Parse and Describe has come since a ReadyForQuery outside of a transaction.</summary>
+    /// <summary>Nothing but Parse, Describe and Flush has come since a ReadyForQuery outside of a transaction.</summary>
     private bool _isAtRest;
 
-    /// <summary>No message has come since the last ReadyForQuery.</summary>
+    /// <summary>The session has got no message since the last ReadyForQuery, or since a Flush that has left it at rest.</summary>
     private bool _isBetweenRounds;
 
     /// <summary>Null where all statements run in the session.</summary>
@@ -60,7 +60,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private SessionNotes? RestingNotes => _isAtRest ? Notes : null;
 
     private bool MayBeDirect =>
-        _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayBegin(reader.NextType) && Direct.IsSpread;
+        _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayHold(reader.NextType) && Direct.IsSpread;
 
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()
@@ -76,7 +76,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);
             }
 
-            if ((MayBeDirect && DirectRound.IsArriving(reader.Unread))
+            if ((MayBeDirect && Direct!.AwaitsRest(reader.Unread))
                 || !reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
             {
                 await SharedThread.LeaveIf(wasWaiting, WaitAsync());
@@ -270,12 +270,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>False when the next messages are still to be carried out.</summary>
     private async ValueTask<bool> TryDirectAsync()
     {
-        if (await Direct!.TryRunAsync(reader.Unread).ConfigureAwait(false) is not var (length, answer))
+        if (await Direct!.TryRunAsync(reader.Unread).ConfigureAwait(false) is not var (round, answer))
         {
             return false;
         }
 
-        reader.Skip(length);
+        reader.Skip(round.Messages.Length);
         ReadOnlyMemory<byte> rest = answer;
         for (; rest.Length > AnswerRoom.SmallBytes; rest = rest[AnswerRoom.SmallBytes..])
         {
@@ -286,7 +286,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         writer.Bytes(rest.Span);
         Direct.NoteSent();
-        await ReadyAsync().ConfigureAwait(false);
+        await (round.IsOpen ? _output.FlushAsync(default) : ReadyAsync()).ConfigureAwait(false);
         connection.ThrowIfEnding();
         return true;
     }
@@ -312,7 +312,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         {
             case (byte)'H':
                 new MessageParser(body.Span).End();
-                return _output.FlushAsync(default);
+                return _isAtRest && Direct is { IsSpread: true } && session.DirectProfile is not null
+                    ? EndDescriptionAsync()
+                    : _output.FlushAsync(default);
             case (byte)'f' when session is TracedSession traced:
                 traced.Hear(body.Span);
                 return default;
@@ -323,6 +325,14 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             default:
                 return Messages.HandleAsync(type, body);
         }
+    }
+
+    /// <summary>Answers a Flush after Parse and Describe. The round's Sync may be direct, so the session gets one of its own now.</summary>
+    private async ValueTask EndDescriptionAsync()
+    {
+        await session.SyncAsync(_output, default).ConfigureAwait(false);
+        _isBetweenRounds = true;
+        await _output.FlushAsync(default).ConfigureAwait(false);
     }
 
     /// <summary>After an error of the extended protocol, the messages up to Sync are skipped.</summary>

@@ -66,10 +66,13 @@ internal sealed class DirectClient : IDisposable
     public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
         bool mayName = session.Settings is not null && Untold.HasRoom;
-        DirectRound? round = DirectRound.Read(buffer, name => Untold.Find(name, find), mayName);
+        DirectRound? round = DirectRound.Read(buffer, name => Untold.Find(name, find), mayName, !session.MayHaveCursors);
         bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
         return fixesTypes && DirectSessions.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
+
+    /// <summary>True when these bytes hold no round yet, and the client is about to send the rest.</summary>
+    public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => DirectRound.IsArriving(buffer, InBlock);
 
     /// <summary>
     /// Returns the answer without ReadyForQuery. The caller sends it, and then calls <see cref="NoteSent"/>. After null the caller takes
@@ -77,7 +80,7 @@ internal sealed class DirectClient : IDisposable
     /// </summary>
     public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
     {
-        if (round.Steps.Count == 0)
+        if (round is { Steps: [], UsesPortals: false })
         {
             Untold.Note(round, default);
             return AnswerFrames.Closed(round.Closes);
@@ -86,7 +89,7 @@ internal sealed class DirectClient : IDisposable
         session = Untold.ApplyTo(session);
         bool onlyPrepares = round is { OnlyDescribes: true, Named: not null };
         DirectActivity? before = onlyPrepares ? activity.Shown : null;
-        (long began, string text) = (Time.GetTimestamp(), round.Steps[^1].Text.Sql);
+        (long began, string text) = (Time.GetTimestamp(), round.Steps is [.., var last] ? last.Text.Sql : activity.Shown?.Query ?? "");
         rounds.Begin();
         long ticket = activity.Begin(session.Key, text);
         Activity? span = spans?.Begin(round, session.ProcessId);
@@ -265,6 +268,7 @@ internal sealed class DirectClient : IDisposable
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             OnlyDescribes = round.OnlyDescribes,
+            IsOpen = round.IsOpen,
             Taken = !Draws.IsEmpty && round.Steps.Exists(step => step.Text.MayAskForDraws) ? [.. Draws.Taken] : [],
         };
 

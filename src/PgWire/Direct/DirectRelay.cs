@@ -107,14 +107,14 @@ internal sealed partial class DirectRelay(
     }
 
     private bool AwaitsRest(in ReadOnlySequence<byte> buffer) =>
-        home.Rest?.Profile is not null && direct.Places.IsSpread && DirectRound.IsArriving(buffer);
+        home.Rest?.Profile is not null && direct.Places.IsSpread && client.AwaitsRest(buffer);
 
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         int length;
         byte[] answer;
-        TransactionStatus status;
+        TransactionStatus? status;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
@@ -124,7 +124,7 @@ internal sealed partial class DirectRelay(
                 return 0;
             }
 
-            (length, answer, status) = (round.Messages.Length, given, client.Status);
+            (length, answer, status) = (round.Messages.Length, given, round.IsOpen ? null : client.Status);
             ForgetReplaced(home);
         }
         finally
@@ -144,7 +144,7 @@ internal sealed partial class DirectRelay(
             toClient.Write(answer);
         }
 
-        toClient.Write<byte>([(byte)'Z', 0, 0, 0, 5, (byte)status]);
+        toClient.Write<byte>(status is { } ready ? [(byte)'Z', 0, 0, 0, 5, (byte)ready] : []);
         await toClient.FlushAsync(cancel).ConfigureAwait(false);
         turn.Release();
         return length;
@@ -191,7 +191,7 @@ internal sealed partial class DirectRelay(
 
         try
         {
-            HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [var first, ..] || !DirectRound.MayBegin(first) ? null
+            HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..] ? null
                 : home.Rest?.Profile is null ? HomeReason.Session
                 : HomeReason.Command;
             long taken = buffer.Length;

@@ -24,6 +24,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="DirectRound.OnlyDescribes"/>
     public bool OnlyDescribes { get; init; }
 
+    /// <inheritdoc cref="DirectRound.IsOpen"/>
+    public bool IsOpen { get; init; }
+
     /// <summary>The tables that it is expected to use. The owner first waits briefly for changes of these.</summary>
     public uint[] Spaces { get; init; } = [];
 

@@ -14,6 +14,7 @@ internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnly
 
 /// <summary>
 /// A client's messages up to the next one that gets ReadyForQuery: a Query, or those of the extended protocol with their Sync.
+/// If not all of these are there or can be direct, it is an open round, and ends with an earlier Execute or Flush.
 /// Its memory is the caller's.
 /// </summary>
 internal sealed class DirectRound
@@ -27,19 +28,23 @@ internal sealed class DirectRound
     private const int HeadBytes = 5;
 
     private readonly Func<string, StatementText?> find;
-    private readonly bool mayName;
+    private readonly bool mayName, mayNamePortals;
     private List<(string Name, DirectText Text)>? prepared;
     private List<string>? closed;
     private int preparedCharacters;
 
-    private DirectRound(Func<string, StatementText?> find, bool mayName) => (this.find, this.mayName) = (find, mayName);
+    /// <summary>Of the messages that were read, the bytes up to the end of the last Execute or Flush.</summary>
+    private int openLength;
+
+    private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals) =>
+        (this.find, this.mayName, this.mayNamePortals) = (find, mayName, mayNamePortals);
 
     /// <summary>The encoding of a direct round is always UTF-8.</summary>
     public static NameCache Names { get; } = new(TypeContext.Default);
 
     public ReadOnlyMemory<byte> Messages { get; private set; }
 
-    /// <summary>Empty when it only closes statements.</summary>
+    /// <summary>Empty when it parses and binds nothing.</summary>
     public List<RoundStep> Steps { get; } = new(1);
 
     /// <summary>The statements that it names, and that were prepared before it.</summary>
@@ -54,8 +59,14 @@ internal sealed class DirectRound
     /// <summary>The existing statements that it closes before it does anything else.</summary>
     public IReadOnlyList<string> Closed => (IReadOnlyList<string>?)closed ?? [];
 
-    /// <summary>The number of its Close messages.</summary>
+    /// <summary>The number of its Close messages for statements.</summary>
     public int Closes { get; private set; }
+
+    /// <summary>True when it executes, describes or closes a portal.</summary>
+    public bool UsesPortals { get; private set; }
+
+    /// <summary>True when it gets no ReadyForQuery. Outside a block, such a round may only describe.</summary>
+    public bool IsOpen { get; private init; }
 
     public bool IsQuery => Steps is [{ Text.ParameterOids: null }];
 
@@ -67,18 +78,26 @@ internal sealed class DirectRound
     /// </summary>
     /// <param name="find">Gives the client's prepared statements.</param>
     /// <param name="mayName">It gives all of them, so the round may prepare and close named ones.</param>
-    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, Func<string, StatementText?> find, bool mayName)
+    /// <param name="mayNamePortals">The client's session holds no cursor.</param>
+    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, Func<string, StatementText?> find, bool mayName, bool mayNamePortals)
     {
-        if (buffer.IsEmpty || !(MayBegin(buffer.FirstSpan[0]) || buffer.FirstSpan[0] == (byte)'C'))
+        if (buffer.IsEmpty || !MayHold(buffer.FirstSpan[0]))
         {
             return null;
         }
 
         ReadOnlySequence<byte> start = buffer.Slice(0, Math.Min(buffer.Length, Longest));
+        ReadOnlyMemory<byte> all = start.IsSingleSegment ? start.First : start.ToArray();
         try
         {
-            var round = new DirectRound(find, mayName);
-            return round.TryRead(start.IsSingleSegment ? start.First : start.ToArray()) ? round : null;
+            var whole = new DirectRound(find, mayName, mayNamePortals);
+            if (whole.TryRead(all))
+            {
+                return whole;
+            }
+
+            var open = new DirectRound(find, mayName, mayNamePortals) { IsOpen = true };
+            return whole.openLength > 0 && !IsArriving(buffer, inBlock: false) && open.TryRead(all[..whole.openLength]) ? open : null;
         }
         catch (DbException)
         {
@@ -90,30 +109,38 @@ internal sealed class DirectRound
     /// True when these bytes may be the beginning of a direct round, and end inside a message. The client is still sending then, so it
     /// does not wait for an answer to the earlier messages.
     /// </summary>
-    public static bool IsArriving(in ReadOnlySequence<byte> buffer)
+    /// <param name="inBlock">They may also end between the messages before an Execute, as the pieces of a long batch can.</param>
+    public static bool IsArriving(in ReadOnlySequence<byte> buffer, bool inBlock)
     {
         var reader = new SequenceReader<byte>(buffer);
-        while (reader.TryRead(out byte type) && (MayBegin(type) || type is (byte)'C' or (byte)'D' or (byte)'E' or (byte)'S'))
+        bool awaitsExecute = inBlock && !buffer.IsEmpty;
+        while (reader.TryRead(out byte type))
         {
+            if (!MayHold(type))
+            {
+                return false;
+            }
+
             if (!reader.TryReadBigEndian(out int length))
             {
                 return reader.Consumed < Longest;
             }
 
             long body = (long)length - sizeof(int);
-            if (body < 0 || reader.Consumed + body > Longest || body > reader.Remaining || type is (byte)'Q' or (byte)'S')
+            if (body < 0 || reader.Consumed + body > Longest || body > reader.Remaining || type is (byte)'Q' or (byte)'S' or (byte)'H')
             {
                 return body > reader.Remaining && reader.Consumed + body <= Longest;
             }
 
             reader.Advance(body);
+            awaitsExecute &= type != (byte)'E';
         }
 
-        return false;
+        return awaitsExecute;
     }
 
-    /// <summary>True for the types of messages with which the statements of a direct round can begin.</summary>
-    public static bool MayBegin(byte type) => type is (byte)'Q' or (byte)'P' or (byte)'B';
+    /// <summary>True for the types of messages that a direct round can have.</summary>
+    public static bool MayHold(byte type) => (char)type is 'Q' or 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S';
 
     /// <summary>Takes the first message; null unless it is whole.</summary>
     public static (byte Type, ReadOnlyMemory<byte> Body)? Take(ref ReadOnlyMemory<byte> rest)
@@ -145,44 +172,60 @@ internal sealed class DirectRound
 
     private bool TryRead(ReadOnlyMemory<byte> all)
     {
-        (bool describes, int messages) = (false, 0);
-        for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body); messages++)
+        bool describes = false;
+        for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body);)
         {
             var message = new MessageParser(body.Span);
+            bool isFirst = Messages.IsEmpty;
             Messages = all[..^rest.Length];
             switch ((char)type)
             {
-                case 'Q' when messages == 0:
+                case 'Q' when isFirst:
                     Steps.Add(new RoundStep("", new DirectText(message.CString(), null)));
                     return message.IsAtEnd;
-                case 'C' when mayName && messages == Closes++ && message.Byte() == (byte)'S' && message.CString() is [_, ..] name:
-                    message.End();
-                    TryClose(name);
+                case 'S':
+                    return body.IsEmpty && IsComplete(describes);
+                case 'H' when body.IsEmpty:
+                case 'E' when TryUsePortal(message.CStringBytes()):
+                    openLength = Messages.Length;
                     continue;
                 case 'P' when TryParse(Names.Get(message.CStringBytes()), new DirectText(message.CString(), message.ParameterOids())):
+                case 'B' when MayBeOwn(message.CStringBytes())
+                    && TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]):
+                case 'C' or 'D' when body.Span is [(byte)'P', ..] && message.Byte() > 0 && TryUsePortal(message.CStringBytes()):
                     continue;
-                case 'B':
-                    message.CStringBytes();
-                    if (!TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]))
-                    {
-                        return false;
-                    }
-
+                case 'D' when body.Span is [(byte)'S', ..] && message.Byte() > 0
+                    && (describes = TextOf(Names.Get(message.CStringBytes())) is not null):
                     continue;
-                case 'D' when message.Byte() != (byte)'S' || (describes = TextOf(Names.Get(message.CStringBytes())) is not null):
-                case 'E':
+                case 'C' when mayName && Steps.Count == 0 && !describes && body.Span is [(byte)'S', not 0, ..]:
+                    message.Byte();
+                    TryClose(message.CString());
+                    message.End();
+                    Closes++;
                     continue;
-                case 'S' when Steps.Count == 0:
-                    return messages == Closes && body.IsEmpty;
-                case 'S':
-                    OnlyDescribes = (describes || Named is not null) && prepared is null && Steps is [{ Binding.IsEmpty: true }];
-                    return OnlyDescribes || Steps.TrueForAll(step => !step.Binding.IsEmpty);
                 default:
                     return false;
             }
         }
 
-        return false;
+        return IsOpen && IsComplete(describes);
+    }
+
+    /// <summary>True when the messages that were read can be a round by themselves.</summary>
+    /// <param name="describes">One of them describes a statement.</param>
+    private bool IsComplete(bool describes)
+    {
+        OnlyDescribes = (describes || Named is not null) && prepared is null && Steps is [{ Binding.IsEmpty: true }];
+        return OnlyDescribes || (Steps.Count == 0 ? !describes : Steps.TrueForAll(step => !step.Binding.IsEmpty));
+    }
+
+    /// <summary>False when the name may be that of a cursor of the client's session.</summary>
+    private bool MayBeOwn(ReadOnlySpan<byte> portal) => portal.IsEmpty || mayNamePortals;
+
+    private bool TryUsePortal(ReadOnlySpan<byte> name)
+    {
+        UsesPortals = true;
+        return MayBeOwn(name);
     }
 
     private bool TryParse(string name, DirectText text)

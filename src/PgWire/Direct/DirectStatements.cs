@@ -47,7 +47,10 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
         rented?.GiveBack();
         bool needsNoRows = request.OnlyDescribes || request.UsesOnlySession;
-        return ReplyAsync(request, needsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request));
+        BlockState? withRows = request.Block is { Portals.Count: > 0 } block && block.Portals.Any(open => open.RowCount > 0) ? block : null;
+        request = withRows is null ? request : request with { Block = withRows.WithoutRows() };
+        ValueTask<DirectReply> asking = needsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request);
+        return ReplyAsync(request, withRows is null ? asking : AddRowsAsync(asking, withRows));
     }
 
     /// <summary>Sends a request with an action to the primary of a replicaset.</summary>
@@ -60,6 +63,12 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     {
         var stop = new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket };
         _ = (owner is { IsHere: false } ? places.SendAsync(owner.Address, stop) : StopHere(stop)).AsTask();
+    }
+
+    private static async ValueTask<DirectReply> AddRowsAsync(ValueTask<DirectReply> asking, BlockState sent)
+    {
+        DirectReply reply = await asking.ConfigureAwait(false);
+        return reply with { Block = reply.Block?.WithRowsOf(sent) };
     }
 
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)

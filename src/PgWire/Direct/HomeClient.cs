@@ -30,16 +30,25 @@ internal sealed class HomeClient : IDisposable
     /// <summary>False while no statement can be direct.</summary>
     public bool IsSpread => direct.Places.IsSpread;
 
+    /// <summary>Null when the session has no direct statements, or has begun a transaction.</summary>
+    private RestingSession? Resting => session.DirectProfile is { } profile
+        ? new(profile, HasBlocks: session.NotificationsArrive is null, session.DirectKey, session.ProcessId)
+        {
+            MayHaveCursors = session.HasPortals,
+        }
+        : null;
+
     /// <summary>
-    /// Returns the length of the next round, and its answer. Null when the session has to run it, which costs least for a description.
+    /// Returns the next round, and its answer. Null when the session has to run it, which costs least for a description.
     /// </summary>
-    public async ValueTask<(int Length, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread) =>
-        !client.IsDue && session.DirectProfile is { } profile
-        && new RestingSession(profile, HasBlocks: session.NotificationsArrive is null, session.DirectKey, session.ProcessId) is var resting
-        && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
+    public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread) =>
+        !client.IsDue && Resting is { } resting && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
         && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
-            ? (round.Messages.Length, answer)
+            ? (round, answer)
             : null;
+
+    /// <inheritdoc cref="DirectClient.AwaitsRest"/>
+    public bool AwaitsRest(in ReadOnlySequence<byte> unread) => client.AwaitsRest(unread);
 
     /// <summary>
     /// Call this before the resting session gets a message. Returns true when it stays at rest, and the block stays direct. That is
@@ -48,7 +57,7 @@ internal sealed class HomeClient : IDisposable
     public async ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body)
     {
         client.Untold.NoteNext(type, body.Span);
-        if (type is (byte)'P' or (byte)'D' or (byte)'S' && !client.HasUrgentNews)
+        if ((type is (byte)'P' or (byte)'H' or (byte)'S' || (type == (byte)'D' && body.Span is [(byte)'S', ..])) && !client.HasUrgentNews)
         {
             foreach ((string name, UntoldStatement statement) in client.Untold.TakeStatements())
             {

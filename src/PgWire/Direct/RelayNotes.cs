@@ -7,8 +7,8 @@ namespace Picodata.PgWire;
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
-/// settings, savepoints and notifications, 1 for a failed block, its isolation level and its snapshot (empty names for none), prepared
-/// statements in the form of <see cref="SessionNotes"/>, their descriptions, the last text, and the settings (empty for none) and
+/// settings, savepoints, portals and notifications, 1 for a failed block, its isolation level and its snapshot (empty names for none),
+/// prepared statements in the form of <see cref="SessionNotes"/>, their descriptions, the last text, and the settings (empty for none) and
 /// discards of a <see cref="SessionChange"/>. Version 0 comes from 0.2.0, and has none of these. The other fields of
 /// <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
@@ -51,6 +51,7 @@ internal static class RelayNotes
             WriteList(writer, savepoint.Parts, part => Write(writer, part));
             writer.Int32(savepoint.Notifications);
         });
+        WriteList(writer, block?.Portals ?? [], portal => SessionNotes.WriteBytes(writer, portal.ToBytes()));
         WriteList(writer, block?.Notifications ?? [], sent =>
         {
             writer.Int32(sent.ProcessId);
@@ -94,6 +95,7 @@ internal static class RelayNotes
         BlockSetting[] settings = ReadList(ref message, (ref from) => new BlockSetting(from.CString(), from.CString(), from.Byte() != 0));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart), from.Int32()));
+        CarriedPortal[] portals = ReadList(ref message, (ref from) => CarriedPortal.Read(from.Take(from.Int32())));
         Notification[] notifications = ReadList(ref message, (ref from) => new Notification(from.Int32(), from.CString(), from.CString()));
         (bool isFailed, string isolation) = (message.Byte() != 0, message.CString());
         var snapshot = new BlockSnapshot(message.CString(), message.Int64());
@@ -104,6 +106,7 @@ internal static class RelayNotes
         {
             Settings = settings,
             Savepoints = savepoints,
+            Portals = portals,
             Notifications = notifications,
             IsFailed = isFailed,
             Isolation = isolation.Length > 0 ? isolation : null,

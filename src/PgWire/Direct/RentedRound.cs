@@ -62,7 +62,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
         int statements = 0;
         for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
         {
-            if (hasError && type != (byte)'S')
+            if (hasError || type is (byte)'S' or (byte)'H')
             {
                 continue;
             }
@@ -72,19 +72,9 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
                 session.RequireToldSettings();
             }
 
-            bool hasWaited = false;
-            try
-            {
-                ValueTask handling = messages.HandleAsync(type, body);
-                hasWaited = !handling.IsCompleted;
-                await handling.ConfigureAwait(false);
-            }
-            catch (DbException error) when (type != (byte)'P' && request.Describes is null && session.MayAnswerWith(error))
-            {
-                messages.Report(error);
-                hasError = true;
-            }
-
+            ValueTask handling = HandleAsync(messages, type, body);
+            bool hasWaited = !handling.IsCompleted;
+            await handling.ConfigureAwait(false);
             output.CheckSize();
 
             // The thread that has ended a wait may serve others too.
@@ -94,7 +84,34 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
             }
         }
 
+        if (request.Messages.Span[0] != (byte)'Q')
+        {
+            // An open round gets a Sync too. That must not commit, because the client's next messages may still fail.
+            if (request is { IsOpen: true, OnlyDescribes: false } && session.Sql.Status == TransactionStatus.Idle)
+            {
+                throw session.Refuse(HomeReason.Command);
+            }
+
+            await session.ReadPortalsAsync().ConfigureAwait(false);
+            await HandleAsync(messages, (byte)'S', default).ConfigureAwait(false);
+            output.CheckSize();
+        }
+
         described = request.Describes is { } name ? Describe(name) : described;
+    }
+
+    /// <summary>After an error in an open round, the client's next messages have to be skipped. Only its own session does that.</summary>
+    private async ValueTask HandleAsync(SessionMessages messages, byte type, ReadOnlyMemory<byte> body)
+    {
+        try
+        {
+            await messages.HandleAsync(type, body).ConfigureAwait(false);
+        }
+        catch (DbException error) when (type != (byte)'P' && request is { Describes: null, IsOpen: false } && session.MayAnswerWith(error))
+        {
+            messages.Report(error);
+            hasError = true;
+        }
     }
 
     /// <summary>Refuses the round if its text might mean something else when another session prepares it.</summary>

@@ -9,4 +9,7 @@ internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, l
 {
     /// <summary>Its <see cref="Sql.SessionState.Settings"/>. Null unless rounds may change the session without it.</summary>
     public byte[]? Settings { get; init; }
+
+    /// <summary>True unless it is known to hold no cursor. A round must not name a portal then.</summary>
+    public bool MayHaveCursors { get; init; }
 }

@@ -63,6 +63,11 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 return RouteOfDescription(keys, request);
             }
 
+            if (round.IsOpen && request.Block is null && !keys.BeginsBlock)
+            {
+                return new RoundRoute(request, HomeReason.Command);
+            }
+
             DirectBackoff BackoffOf(DirectStatement lead) =>
                 IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
 
@@ -81,7 +86,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 draws.Pending.Add(value);
             }
 
-            RoundRoute route = RouteOf(keys, request, round.Steps[^1].Text, out DirectStatement? first);
+            RoundRoute route = RouteOf(keys, request, round, out DirectStatement? first);
             DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
             return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff };
         }
@@ -133,7 +138,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     }
 
     /// <param name="lead">The statement that has decided the place; null when none has a plan.</param>
-    private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, DirectText lastText, out DirectStatement? lead)
+    private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, DirectRound round, out DirectStatement? lead)
     {
         lead = null;
         bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = keys.HasCalls, mayTravel = false;
@@ -177,7 +182,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
         // A new prepared statement needs current definitions.
         bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && request.Describes is null
-            && DirectSessions.MayPreferReplica(request.Profile, lastText);
+            && DirectSessions.MayPreferReplica(request.Profile, round.Steps[^1].Text);
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
         request = request with
         {

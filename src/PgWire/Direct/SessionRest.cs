@@ -16,5 +16,9 @@ internal sealed record SessionRest(
     /// <summary>Null when the session has no direct statements.</summary>
     public RestingSession? Session => Profile is null
         ? null
-        : new(Profile, HasBlocks, Key, BinaryPrimitives.ReadInt32BigEndian(CancelKey)) { Settings = MayResume ? State.Settings : null };
+        : new(Profile, HasBlocks, Key, BinaryPrimitives.ReadInt32BigEndian(CancelKey))
+        {
+            Settings = MayResume ? State.Settings : null,
+            MayHaveCursors = !MayResume,
+        };
 }

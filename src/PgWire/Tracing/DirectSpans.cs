@@ -49,7 +49,7 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
             }
         }
 
-        if (round.OnlyDescribes)
+        if (!HasStatements(round))
         {
             return null;
         }
@@ -66,7 +66,7 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
     /// </summary>
     public void End(DirectRound round, Activity? span, DirectReply reply)
     {
-        if (reply.Answer is null && !round.OnlyDescribes)
+        if (reply.Answer is null && HasStatements(round))
         {
             span = span?.GetTagItem(OwnerTag) is null ? null : span.SetTag("picodata.home.reason", HomeReasons.NameOf(reply.Reason));
             choice.Repeat(parent == default(ActivityContext) ? span?.Context ?? parent : parent);
@@ -74,4 +74,6 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
 
         span?.Stop();
     }
+
+    private static bool HasStatements(DirectRound round) => round is { Steps.Count: > 0, OnlyDescribes: false };
 }

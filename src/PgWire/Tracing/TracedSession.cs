@@ -37,6 +37,8 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public byte[]? DirectProfile => session.DirectProfile;
 
+    public bool HasPortals => session.HasPortals;
+
     public long DirectKey { get => session.DirectKey; set => session.DirectKey = value; }
 
     /// <summary>For the direct statements of a client that is connected to this instance.</summary>

@@ -150,6 +150,9 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     byte[]? DirectProfile => null;
 
+    /// <summary>True when it has a cursor or portal, whose name a direct round might use.</summary>
+    bool HasPortals => false;
+
     /// <summary>A random number that names the session between instances. No client knows it. The connection sets it.</summary>
     long DirectKey
     {

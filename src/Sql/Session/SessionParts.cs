@@ -83,7 +83,10 @@ internal sealed class SessionParts
         new(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Sequences, core.Work, core.Notices, Plans,
             Portals, core.Statements, Prepared);
 
-    public BlockTakeover NewTakeover() => new(core.Engine, core.Transaction, core.Settings, core.Work, core.Counts, Undo);
+    public BlockPortals NewBlockPortals() => new(Portals, core.Transaction, core.Evaluation);
+
+    public BlockTakeover NewTakeover() =>
+        new(core.Engine, core.Transaction, new(core.Settings, core.Transaction, NewBlockPortals()), core.Work, core.Counts, Undo);
 
     /// <summary>Closes a client's session: rolls its transaction back and releases everything that it holds.</summary>
     public void Close()

@@ -7,6 +7,9 @@ public sealed partial class SqlSession
     public byte[]? DirectProfile => Handover.DirectProfile;
 
     /// <inheritdoc/>
+    public bool HasPortals => portals.Count > 0;
+
+    /// <inheritdoc/>
     public long DirectKey { get; set; }
 
     private DirectHandover Handover => field ??= parts.NewHandover();

@@ -21,12 +21,20 @@ public sealed class ArrivingRoundTests
     [InlineData("Q10 Q100", 1, false)]
     [InlineData("d100", 1, false)]
     [InlineData("B40000 B40000", 30_000, false)]
-    public void It_waits_inside_a_message_of_a_round_that_fits(string messages, int missing, bool waits)
-    {
-        byte[] bytes = [.. messages.Split(' ').SelectMany(message => Message(message[0], int.Parse(message[1..])))];
+    public void It_waits_inside_a_message_of_a_round_that_fits(string messages, int missing, bool waits) =>
+        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(Messages(messages)[..^missing]), inBlock: false));
 
-        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(bytes[..^missing])));
-    }
+    [Theory]
+    [InlineData("P10 B20", true, true)]
+    [InlineData("P10 B20", false, false)]
+    [InlineData("P10 B20 E5 P10", true, false)]
+    [InlineData("P10 D2 H0", true, false)]
+    [InlineData("P10 d2", true, false)]
+    public void In_a_block_it_also_waits_for_the_first_Execute(string messages, bool inBlock, bool waits) =>
+        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(Messages(messages)), inBlock));
+
+    private static byte[] Messages(string messages) =>
+        [.. messages.Split(' ').SelectMany(message => Message(message[0], int.Parse(message[1..])))];
 
     private static byte[] Message(char type, int length) =>
         [(byte)type, .. BitConverter.GetBytes(length + 4).Reverse(), .. new byte[length]];

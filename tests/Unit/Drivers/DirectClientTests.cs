@@ -70,6 +70,32 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.False(client.InBlock);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_settings_of_a_block_last_only_if_its_commit_succeeds(bool succeeds)
+    {
+        var change = new SessionChange([1], Session.Profile, Discards.None);
+
+        await CommitAsync(new DirectReply(succeeds ? [] : Message('E', "C40001\0")), change);
+
+        Assert.Equal(succeeds ? change : null, client.TakeNews(null)?.Change);
+    }
+
+    [Fact]
+    public async Task The_rows_of_a_portal_stay_at_the_clients_instance()
+    {
+        var portal = new CarriedPortal("c", 0, "SELECT ", 0, IsDone: false) { Columns = [], RowCount = 1, Rows = new byte[] { 0x90 } };
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Portals = [portal] } });
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Portals = [portal with { Rows = default }] } });
+
+        await RunAsync($"begin; {Write}");
+        await RunAsync(Write);
+
+        Assert.True(owners.Requests[1].Request.Block!.Portals.Single().LacksRows);
+        Assert.Equal([portal], client.TakeNews(null)!.Block!.Portals);
+    }
+
     [Fact]
     public async Task A_batch_that_changes_the_search_path_is_not_routed_by_the_old_one()
     {
@@ -112,11 +138,11 @@ public sealed class DirectClientTests : IAsyncLifetime
     private static byte[] Message(char type, string text) => new Frames().Message(type, Encoding.ASCII.GetBytes(text + '\0')).ToArray();
 
     /// <summary>A block begins at replicaset a. Its second round also writes at b, and commits.</summary>
-    private async Task<byte[]?> CommitAsync(DirectReply decided)
+    private async Task<byte[]?> CommitAsync(DirectReply decided, SessionChange? change = null)
     {
         BlockState wide = Begun with { Parts = [new("a", 2, true), new("b", 1, true)] };
         owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun });
-        owners.Replies.Enqueue(new DirectReply([.. Updated, .. Message('C', "COMMIT")]) { Block = wide, End = BlockEnd.Commit });
+        owners.Replies.Enqueue(new([.. Updated, .. Message('C', "COMMIT")]) { Block = wide, End = BlockEnd.Commit, Change = change });
         owners.Replies.Enqueue(decided);
         await RunAsync($"begin; {Write}");
         return await RunAsync($"{Write}; commit");

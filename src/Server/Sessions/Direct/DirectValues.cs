@@ -55,10 +55,12 @@ internal static class DirectValues
         ? null
         : new BlockState(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.ReadBoolean())
         {
-            Settings = ReadList(ref reader, static (ref from) => new BlockSetting(from.ReadString(), from.ReadString(), from.ReadBoolean())),
+            Settings = ReadList(ref reader, static (ref from) =>
+                new BlockSetting(from.ReadString(), from.ReadString(), from.ReadBoolean())),
             Parts = ReadParts(ref reader),
             Savepoints = ReadList(ref reader, static (ref from) =>
                 new BlockSavepoint(from.ReadString(), (int)from.ReadInt64(), ReadParts(ref from), (int)from.ReadInt64())),
+            Portals = ReadList(ref reader, static (ref from) => CarriedPortal.Read(from.ReadBinary())),
             Notifications = ReadNotifications(ref reader),
             IsFailed = reader.ReadBoolean(),
             Isolation = reader.ReadString() is [_, ..] isolation ? isolation : null,
@@ -91,6 +93,7 @@ internal static class DirectValues
             to.WriteParts(savepoint.Parts);
             to.WriteInt64(savepoint.Notifications);
         });
+        writer.WriteList(block.Portals, static (to, portal) => to.WriteBinary(portal.ToBytes()));
         writer.WriteNotifications(block.Notifications);
         writer.WriteBoolean(block.IsFailed);
         writer.WriteString(block.Isolation ?? "");

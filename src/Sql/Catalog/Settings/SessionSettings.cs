@@ -193,7 +193,7 @@ internal sealed class SessionSettings
         }
     }
 
-    /// <summary>Changes the values that the open transaction has begun with, and repeats its changes on them. None may be a RESET.</summary>
+    /// <summary>Changes the values from before the open transaction, and repeats its changes on them. None may be a RESET.</summary>
     public void Rebase(Action changeValues)
     {
         BlockSetting[] made = [.. Enumerable.Range(0, changes.Count).Select(ResultOf)];

@@ -24,6 +24,9 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
+    /// <summary>Those that its client could still use.</summary>
+    public IReadOnlyList<CarriedPortal> Portals { get; init; } = [];
+
     /// <summary>Those that its commit is going to send, oldest first.</summary>
     public IReadOnlyList<Notification> Notifications { get; init; } = [];
 
@@ -42,6 +45,19 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
 
     /// <summary>The <see cref="BlockPart.Statements"/> of a replicaset; 0 when it has no part.</summary>
     public int StatementsAt(string replicaset) => StatementsIn(Parts, replicaset);
+
+    /// <summary>The block for a request to another instance. Only the client's instance fetches the rows of portals.</summary>
+    public BlockState WithoutRows() => this with { Portals = [.. Portals.Select(portal => portal with { Rows = default })] };
+
+    /// <summary>Gives the block of a reply the rows that <see cref="WithoutRows"/> has left out of the request.</summary>
+    public BlockState WithRowsOf(BlockState sent) => this with
+    {
+        Portals =
+        [
+            .. Portals.Select(portal =>
+                portal.LacksRows ? portal with { Rows = sent.Portals.First(old => old.Name == portal.Name).Rows } : portal),
+        ],
+    };
 
     internal static int StatementsIn(IReadOnlyList<BlockPart> parts, string replicaset) =>
         IndexOf(parts, replicaset) is >= 0 and var at ? parts[at].Statements : 0;

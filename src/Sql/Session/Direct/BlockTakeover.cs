@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 
 /// <summary>Makes a direct block the transaction of its client's session (docs/internals/direct.md).</summary>
 internal sealed class BlockTakeover(
-    SqlEngine engine, SessionTransaction transaction, SessionSettings settings, SessionWork work, SqlStripe counts, TransactionUndo undo)
+    SqlEngine engine, SessionTransaction transaction, CarriedBlock carried, SessionWork work, SqlStripe counts, TransactionUndo undo)
 {
     /// <summary>The first error that has cost the block some of its work.</summary>
     private DbException? loss;
@@ -64,7 +64,7 @@ internal sealed class BlockTakeover(
     {
         try
         {
-            new CarriedBlock(settings, transaction).Replay(block, () => parts.ForEach(part => part.Advance()));
+            carried.Replay(block, () => parts.ForEach(part => part.Advance()));
         }
         catch (DbException full)
         {

@@ -1,10 +1,10 @@
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives a session the settings, notifications and savepoints of a direct block, and describes them after a round
+/// Gives a session the settings, notifications, portals and savepoints of a direct block, and describes them after a round
 /// (docs/internals/direct.md). A rented session serves other clients in between, so it keeps nothing of a block.
 /// </summary>
-internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction transaction)
+internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction transaction, BlockPortals portals)
 {
     /// <summary>Each request and each reply carries the whole state, so its size is limited.</summary>
     private const int MostSettings = 32, LongestSetting = 2048, MostSavepoints = 64;
@@ -33,6 +33,14 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
                 transaction.Channels.Notify(block.Notifications[sent]);
             }
 
+            for (int i = 0; i < block.Portals.Count; i++)
+            {
+                if (block.Portals[i].Savepoints == stage)
+                {
+                    portals.Restore(block.Portals[i], transaction.Stamp, block.LastText);
+                }
+            }
+
             if (savepoint is not null)
             {
                 transaction.SetSavepoint(savepoint.Name, savepoint.Parts);
@@ -54,6 +62,16 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
         if ((block.Isolation, block.IsReadOnly) != (modes.IsolationName, modes.IsReadOnly))
         {
             block = block with { Isolation = modes.IsolationName, IsReadOnly = modes.IsReadOnly };
+        }
+
+        if (portals.HasUnfinished || block.Portals.Count > 0)
+        {
+            if (portals.TryDescribe() is not { } open)
+            {
+                return null;
+            }
+
+            block = block with { Portals = open };
         }
 
         if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Count

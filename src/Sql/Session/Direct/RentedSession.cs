@@ -15,6 +15,7 @@ public sealed class RentedSession
     private readonly RoundTransaction round;
     private readonly RoundRefusal refusal;
     private readonly CarriedBlock carried;
+    private readonly PortalReader reader;
     private readonly ClientStatements statements;
     private readonly Func<TimeSpan, HomeReason?> obstacleAfter;
     private readonly byte[] profile;
@@ -24,8 +25,10 @@ public sealed class RentedSession
     {
         (this.core, this.profile, admission, round, refusal) = (core, profile, core.Direct!, core.Round!, core.Refusal!);
         (parts, obstacleAfter) = (new SessionParts(core), round.ObstacleAfter);
-        carried = new CarriedBlock(core.Settings, core.Transaction);
+        BlockPortals portals = parts.NewBlockPortals();
+        carried = new CarriedBlock(core.Settings, core.Transaction, portals);
         Sql = new SqlSession(core, parts);
+        reader = new PortalReader(Sql, parts.Portals, portals, refusal, core.Work.Watch!);
         statements = new ClientStatements(core, parts.Plans, parts.Prepared);
         Keys = new KeyFinder(core, parts.Plans, parts.Rights, statements);
         adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
@@ -91,6 +94,9 @@ public sealed class RentedSession
 
         return outcome with { Drawn = [.. admission.Draws.Drawn] };
     }
+
+    /// <summary>Call this before the round's Sync. It computes the rows that the client has yet to fetch in a block.</summary>
+    public ValueTask ReadPortalsAsync() => core.Transaction.InBlock && parts.Portals.HasUnfinished ? reader.ReadAheadAsync() : default;
 
     /// <inheritdoc cref="RoundTransaction.MayAnswerWith"/>
     public bool MayAnswerWith(DbException error) => round.MayAnswerWith(error);
@@ -174,7 +180,6 @@ public sealed class RentedSession
             return round.End;
         }
 
-        refusal.Require(!parts.Portals.HasUnfinished, HomeReason.Command);
         refusal.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
         round.Block = carried.TryDescribe(round.Block!) ?? throw refusal.Refuse(HomeReason.Command);
         return BlockEnd.None;

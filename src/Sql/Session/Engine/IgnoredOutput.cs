@@ -5,13 +5,13 @@ using Picodata.Sql.Types;
 namespace Picodata.Sql;
 
 /// <summary>The output of a session that the engine runs for itself. It has no client, and so no data for COPY.</summary>
-internal sealed class IgnoredOutput : ISessionOutput
+internal class IgnoredOutput : ISessionOutput
 {
     public static readonly IgnoredOutput Instance = new();
 
     public int PendingBytes => 0;
 
-    public void Notice(Notice notice)
+    public virtual void Notice(Notice notice)
     {
     }
 
@@ -23,7 +23,7 @@ internal sealed class IgnoredOutput : ISessionOutput
     {
     }
 
-    public void Row(ReadOnlySpan<Datum> values)
+    public virtual void Row(ReadOnlySpan<Datum> values)
     {
     }
 

@@ -155,7 +155,7 @@ internal sealed class StatementRunner(
 
         bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
         string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
-        if (!wasDone && !portal.IsCursor)
+        if (!wasDone && portal is { IsCursor: false, IsCarried: false })
         {
             clock.Complete(portal.Statement.NameInStatistics(tag), tag, portal.Tag == "SELECT " ? portal.Affected : 0);
         }

@@ -43,7 +43,8 @@ internal sealed class StatementThreads(
 
     public StatementThread For(string sql) => LongIf(sql.Length > BriefText);
 
-    public StatementThread For(Portal portal) => LongIf(portal.State != PortalState.New);
+    public StatementThread For(Portal portal) =>
+        portal.Open is { Plan.IsBrief: true } ? new(null, mayStay: true) : LongIf(portal.State != PortalState.New);
 
     /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open. SET LOCAL is brief.</summary>
     public StatementThread For(Statement command) =>

@@ -50,6 +50,9 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
     /// <summary>The rows that were written; for a query, those that were returned before its last suspension.</summary>
     public long Affected { get; set; }
 
+    /// <summary>A direct block has brought it. The session that ran its statement has counted both in the metrics.</summary>
+    public bool IsCarried => Kept is CarriedRows;
+
     // ---- cursors
 
     public bool IsCursor { get; init; }

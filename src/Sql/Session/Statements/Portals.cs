@@ -55,6 +55,14 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         counts.Count(SqlEvent.PortalOpened);
     }
 
+    /// <summary>Adds a portal of a direct block. Its rows are few, and are not counted.</summary>
+    public void AddCarried(Portal portal, CarriedRows rows)
+    {
+        KeepRows(portal, rows);
+        Close(portal.Name);
+        byName[portal.Name] = portal;
+    }
+
     /// <summary>Gives a portal the rows that the current statement has collected, if it has any.</summary>
     public void KeepRows(Portal portal, IReadOnlyList<Datum[]>? rows)
     {
@@ -85,7 +93,7 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
     {
         if (byName.Remove(name, out Portal? portal))
         {
-            counts.Count(SqlEvent.PortalClosed);
+            counts.Count(SqlEvent.PortalClosed, portal.IsCarried ? 0 : 1);
             portal.Release();
             frame.Close(portal);
         }

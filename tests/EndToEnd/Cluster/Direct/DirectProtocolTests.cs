@@ -42,7 +42,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (true, [.. Bind("s", key, isBinary: true), .. Describe, .. Execute, .. Sync]),
             (true, [.. Bind("s", key), .. Execute, .. Sync, .. simple, .. Bind("s", key), .. Execute, .. Sync]),
             (false, [.. simple, .. Query("BEGIN"), .. Query($"DELETE FROM {t} WHERE id = {key}"), .. simple, .. Query("ROLLBACK"), .. simple]),
-            (false, [.. Bind("s", key), .. Message('E', Text(""), Int32(1)), .. Sync]),
+            (true, [.. Bind("s", key), .. Message('E', Text(""), Int32(1)), .. Sync]),
             (false, [.. Bind("s", "no number"), .. Execute, .. Sync]),
             (false, [.. Query($"COPY {t} (id) FROM STDIN"), .. Message('d', "x\n"u8.ToArray()), .. Message('c')]),
             (false, Query($"SELECT n::float8 FROM {t} WHERE id = $1")),

@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 internal static class RawRounds
 {
     public static readonly byte[] Sync = Message('S'), Execute = Message('E', Text(""), Int32(0)), Describe = Message('D', Text("P"));
-    public static readonly byte[] DescribeStatement = Message('D', Text("S"));
+    public static readonly byte[] DescribeStatement = Message('D', Text("S")), Flush = Message('H');
 
     public static byte[] Text(string text) => Encoding.UTF8.GetBytes(text + "\0");
 
@@ -34,6 +34,20 @@ internal static class RawRounds
         Message('B', Text(""), Text(name), [0, 0, 0, 1], Int32(value.Length),
             Encoding.UTF8.GetBytes(value), [0, 1, 0, (byte)(isBinary ? 1 : 0)]);
 
+    /// <summary>Parses the unnamed statement, and binds it to a portal.</summary>
+    public static byte[] Open(string portal, string sql, bool isBinary = false) =>
+        [.. Parse("", sql), .. Message('B', Text(portal), Text(""), [0, 0, 0, 0, 0, 1, 0, (byte)(isBinary ? 1 : 0)])];
+
+    /// <param name="rows">0 for all.</param>
+    public static byte[] Fetch(string portal, int rows) => Message('E', Text(portal), Int32(rows));
+
+    public static byte[] DescribePortal(string portal) => Message('D', Text($"P{portal}"));
+
+    public static byte[] ClosePortal(string portal) => Message('C', Text($"P{portal}"));
+
+    /// <summary>Runs the unnamed statement, without a Sync.</summary>
+    public static byte[] Step(string sql) => [.. Open("", sql), .. Execute];
+
     /// <summary>The types and bodies of the messages before the next ReadyForQuery.</summary>
     public static async Task<string> AskAsync(RawClient client, byte[] round, CancellationToken cancel)
     {
@@ -48,11 +62,11 @@ internal static class RawRounds
     }
 
     /// <summary>How many ReadyForQuery these messages get.</summary>
-    public static int Ends(ReadOnlySpan<byte> messages) =>
-        messages.IsEmpty ? 0
-        : (messages[0] is (byte)'Q' or (byte)'S' ? 1 : 0) + Ends(messages[(1 + BinaryPrimitives.ReadInt32BigEndian(messages[1..]))..]);
+    public static int Ends(byte[] messages) => TypesOf(messages).Count(type => type is 'Q' or 'S');
 
-    /// <summary>All messages of the answers, each with the number of its round. Each element is sent at once.</summary>
+    /// <summary>
+    /// All messages of the answers, each with the number of its round. Each element is sent at once, when the one before has its answers.
+    /// </summary>
     /// <param name="setting">The value of <c>direct_statements</c>.</param>
     public static async Task<List<string>> TalkAsync(InstanceProcess instance, string user, string setting, IEnumerable<byte[]> rounds)
     {
@@ -60,17 +74,35 @@ internal static class RawRounds
         using RawClient client = await RawClient.ConnectAsync(instance, limit.Token);
         await client.LogInAsync(user, "Passw0rd", limit.Token);
         var answers = new List<string>();
+        bool isSkipping = false;
         foreach ((int number, byte[] round) in rounds.Prepend(Query($"SET direct_statements = {setting}")).Index())
         {
             await client.SendAsync(round, limit.Token);
-            for (int ends = Ends(round); ends > 0;)
+            foreach (char asked in TypesOf(round))
             {
-                (char type, byte[] body) = await client.ReadAsync(limit.Token);
-                answers.Add($"{number} {type} {Encoding.Latin1.GetString(body)}");
-                ends -= type == 'Z' ? 1 : 0;
+                isSkipping &= asked != 'S';
+                for (string last = isSkipping ? "" : LastAnswersTo(asked); last.Length > 0;)
+                {
+                    (char type, byte[] body) = await client.ReadAsync(limit.Token);
+                    answers.Add($"{number} {type} {Encoding.Latin1.GetString(body)}");
+                    isSkipping = type == 'E' && last != "Z";
+                    last = isSkipping || last.Contains(type) ? "" : last;
+                }
             }
         }
 
         return answers;
     }
+
+    private static IEnumerable<char> TypesOf(byte[] messages)
+    {
+        for (int at = 0; at < messages.Length; at += 1 + BinaryPrimitives.ReadInt32BigEndian(messages.AsSpan(at + 1)))
+        {
+            yield return (char)messages[at];
+        }
+    }
+
+    /// <summary>The types of which one ends the answer to a message, unless that fails.</summary>
+    private static string LastAnswersTo(char type) =>
+        type switch { 'Q' or 'S' => "Z", 'P' => "1", 'B' => "2", 'C' => "3", 'D' => "Tn", 'E' => "CsI", _ => "" };
 }
