@@ -22,7 +22,7 @@ public sealed class FreshCloneTests : IDisposable
         Assert.Contains("./picodata run", start, StringComparison.Ordinal);
 
         // Every run of CI begins with the test command.
-        Assert.Contains($"{commands.Dequeue()} || code=1", await File.ReadAllLinesAsync(directory.Sub("clone/.ci/run")));
+        Assert.Contains($"\n{commands.Dequeue()} >", await File.ReadAllTextAsync(directory.Sub("clone/.ci/run")), StringComparison.Ordinal);
 
         // The usual ports may be somebody's.
         int port = Ports.Next();
