@@ -10,6 +10,8 @@ internal readonly record struct CodeOwner(uint User, uint Schema)
     public bool IsStored { get; private init; }
 
     public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true };
+
+    public static CodeOwner Of(DomainType domain) => new(domain.Row.Owner, domain.Row.SchemaOid) { IsStored = true };
 }
 
 /// <summary>

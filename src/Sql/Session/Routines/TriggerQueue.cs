@@ -36,6 +36,7 @@ internal sealed class TriggerQueue(
         {
             if (IsDeferred(cause.Call.Trigger))
             {
+                ownerRights.RefuseInMaintenance("fire deferred trigger");
                 deferredTriggers.Add((cause with { Owner = ownerRights.Current }, transaction.Stamp, null));
                 DeferredMemory.Charge(StatementMemory.SizeOf([cause.Old, cause.New]));
             }

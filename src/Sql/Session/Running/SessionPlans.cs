@@ -225,6 +225,13 @@ internal sealed class SessionPlans(
             .Where(space => catalog.FindTableBySpace(space) is { } table && catalog.Reached(table).ReferringKeys.Count > 0),
     ];
 
+    /// <summary>A refresh may run another user's function with that user's rights, which an inlined body would lose.</summary>
+    private bool MayInline(StoredFunction function, Statement statement, CatalogState catalog)
+    {
+        bool keepsRights = statement.NewTable == 0 || function.Owner == rights.Actor.Id;
+        return keepsRights && StatementRights.IsPublic(function, catalog.Users);
+    }
+
     private CachedPlan MakePlan(
         Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
     {
@@ -239,7 +246,7 @@ internal sealed class SessionPlans(
             Variables = variables,
             CatalogOfBodies = catalog.Catalog,
             IsForExecution = true,
-            MayInline = function => StatementRights.IsPublic(function, catalog.Users),
+            MayInline = function => MayInline(function, statement, catalog),
         };
         var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
             evaluation, declared, options);

@@ -163,7 +163,7 @@ internal static class DomainDdl
         {
             try
             {
-                CheckValues(context, table, column.Name, column.DeclaredType, new CodeOwner(domain.Row.Owner, domain.Row.SchemaOid));
+                CheckValues(context, table, column.Name, column.DeclaredType, CodeOwner.Of(domain));
             }
             catch (DbException broken) when (broken.DataTypeName is not null)
             {
