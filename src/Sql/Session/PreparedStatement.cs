@@ -48,8 +48,8 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
 
     public bool IsFromSql { get; init; }
 
-    /// <summary>The plans for the settings and the path under which its text was read; null when that is not known.</summary>
-    public PlanCache? ReadUnder { get; init; }
+    /// <summary>The settings under which its text was read; null when that is not known. Its names follow the current path.</summary>
+    public PlanSettings? ReadUnder { get; init; }
 
     /// <summary>What another instance needs to run it; null until that is asked for.</summary>
     public StatementText? Told { get; set; }

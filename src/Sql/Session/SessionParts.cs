@@ -80,7 +80,7 @@ internal sealed class SessionParts
     private NamedLocks NamedLocks { get; } = new();
 
     public DirectHandover NewHandover() =>
-        new(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Sequences, core.Work, core.Notices, Plans,
+        new(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Sequences, core.Work, core.Notices,
             Portals, core.Statements, Prepared);
 
     public BlockPortals NewBlockPortals() => new(Portals, core.Transaction, core.Evaluation);

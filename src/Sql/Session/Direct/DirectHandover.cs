@@ -15,7 +15,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class DirectHandover(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
-    SessionSequences sequences, SessionWork work, PendingNotices notices, SessionPlans plans, Portals portals, KeptStatements statements,
+    SessionSequences sequences, SessionWork work, PendingNotices notices, Portals portals, KeptStatements statements,
     PreparedStatements preparer)
 {
     /// <summary>Bytes. Each direct statement carries the profile.</summary>
@@ -70,7 +70,7 @@ internal sealed class DirectHandover(
         }
 
         PlannedStatement planned = prepared.Planned.Arguments ?? prepared.Planned;
-        bool isReadAlike = ReferenceEquals(prepared.ReadUnder, plans.Cache);
+        bool isReadAlike = prepared.ReadUnder?.AreThoseOf(settings.Types) == true;
         bool isDirect = StatementKinds.IsData(planned.Statement)
             ? planned.Plan is { IsOfMoment: false } && isReadAlike
             : prepared.Failure is null && (prepared.Block is null || isReadAlike);

@@ -49,7 +49,7 @@ internal sealed class PreparedStatements(
         var prepared = new PreparedStatement(name, sql, planned)
         {
             PreparedAt = evaluation.StatementTimestamp,
-            ReadUnder = transaction.HasDdl ? null : plans.Cache,
+            ReadUnder = transaction.HasDdl ? null : PlanSettings.Of(settings.Types),
         };
         Analyze(prepared);
         CheckStatementCount();
