@@ -106,10 +106,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
                 if (reader.Refusal is { } refusal)
                 {
-                    throw refusal;
+                    // The client knows nothing of a note, and would go on without the block that it has brought.
+                    throw type == SessionNotes.Type ? new FatalException(refusal) : refusal;
                 }
 
-                ValueTask handling = body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
+                bool isLong = body.Length > LongMessage.Least && type != SessionNotes.Type;
+                ValueTask handling = isLong ? HandleLongAsync(type, body) : HandleAsync(type, body);
                 wasWaiting |= !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }

@@ -59,6 +59,9 @@ internal sealed class DirectClient : IDisposable
 
     private ClientBlock? Block => watcher.Block;
 
+    /// <summary>Any Query fails in a failed block, and closes the unnamed portal.</summary>
+    private bool QueryChangesBlock => Block?.State is { } open && (open.IsFailed || open.Portals.Any(portal => portal.Name.Length == 0));
+
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>The round at the beginning of the client's bytes. Null when the session has to get these.</summary>
@@ -204,7 +207,7 @@ internal sealed class DirectClient : IDisposable
 
         byte[]? settings = round.Named is null ? session.Settings : null;
         RoundRoute route = await direct.Router.FindAsync(finding, round, request, Draws, scriptBackoff, settings).ConfigureAwait(false);
-        if (round.IsQuery && Status != TransactionStatus.Failed && finding.Keys.Deallocates is { } name && round.TryClose(name))
+        if (round.IsQuery && finding.Keys.Deallocates is { } name && !QueryChangesBlock && round.TryClose(name))
         {
             finding.GiveBack();
             return new DirectReply(AnswerFrames.Deallocated);

@@ -110,8 +110,8 @@ internal sealed class SessionCore
     private RentedParts NewRentedParts((uint User, uint Database) login)
     {
         var refusal = new RoundRefusal(Evaluation);
-        var round = new RoundTransaction(Engine, Evaluation, refusal);
         var carried = new CarriedSession(Settings, refusal, login);
+        var round = new RoundTransaction(Engine, Evaluation, refusal, carried);
         Evaluation.SetFeature<ICarriedSession>(carried);
         Settings.BeforeSessionChange = carried.Require;
         return new RentedParts(new DirectAdmission(Evaluation, round, refusal), round, refusal, carried);

@@ -32,13 +32,14 @@ internal static class DirectValues
     public static DrawnValue[] ReadDrawn(ref MsgPackReader reader) =>
         ReadList(ref reader, static (ref from) => new DrawnValue(from.ReadUInt32(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64()));
 
-    public static void WriteDrawn(this MsgPackWriter writer, DrawnValue[] values) => writer.WriteList(values, static (to, drawn) =>
-    {
-        to.WriteUInt64(drawn.SequenceOid);
-        to.WriteInt64(drawn.Value);
-        to.WriteInt64(drawn.LeaseVersion);
-        to.WriteInt64(drawn.RangeVersion);
-    });
+    public static void WriteDrawn(this MsgPackWriter writer, DrawnValue[] values) =>
+        writer.WriteList(values, static (to, drawn) =>
+        {
+            to.WriteUInt64(drawn.SequenceOid);
+            to.WriteInt64(drawn.Value);
+            to.WriteInt64(drawn.LeaseVersion);
+            to.WriteInt64(drawn.RangeVersion);
+        });
 
     public static Notification[] ReadNotifications(ref MsgPackReader reader) =>
         ReadList(ref reader, static (ref from) => new Notification((int)from.ReadInt64(), from.ReadString(), from.ReadString()));

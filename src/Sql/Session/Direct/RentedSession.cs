@@ -180,6 +180,7 @@ public sealed class RentedSession
             return round.End;
         }
 
+        refusal.Require(!core.Carried!.IsInUse, HomeReason.Command);
         refusal.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
         round.Block = carried.TryDescribe(round.Block!) ?? throw refusal.Refuse(HomeReason.Command);
         return BlockEnd.None;
@@ -198,7 +199,7 @@ public sealed class RentedSession
         refusal.Require((client.Discards & added) == 0, HomeReason.Command);
 
         // The client's instance drops the change if a block's commit fails, and a discard has to outlast that.
-        refusal.Require(!core.Transaction.InBlock && (round.Block is null || client.Discards == Discards.None), HomeReason.Command);
+        refusal.Require(round.Block is null || client.Discards == Discards.None, HomeReason.Command);
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
             Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);

@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// Owns the rows that the current round of a rented session reads and writes. That session's commit or rollback changes none of them.
 /// So the whole round can be taken back until <see cref="TryKeepAsync"/>.
 /// </summary>
-internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evaluation, RoundRefusal refusal)
+internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evaluation, RoundRefusal refusal, CarriedSession carried)
 {
     /// <summary>Each request and each reply of a block carries its notifications.</summary>
     private const long MostNotifiedBytes = 64 * 1024;
@@ -53,10 +53,10 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
     public void Begin(RoundTerms given) => terms = given;
 
-    /// <summary>Runs BEGIN. The round must not have had a transaction.</summary>
+    /// <summary>Runs BEGIN. The round must not have had a transaction, or have changed its session.</summary>
     public void BeginBlock(bool isReadOnly)
     {
-        refusal.Require(Block is null && !HasRows, HomeReason.Command);
+        refusal.Require(Block is null && !HasRows && !carried.IsInUse, HomeReason.Command);
         Block = new BlockState(evaluation.Chance.NextUuid(), EvaluationContext.MomentOf(evaluation.TransactionTimestamp), isReadOnly);
     }
 

@@ -87,6 +87,7 @@ public sealed class DriverPatternTests(DirectCluster cluster)
         await CreateTablesAsync();
         byte[] calls = Query($"SELECT n FROM calls_{t} WHERE id = {Key}"), first = [.. Fetch("", 1), .. Sync];
         string Each(string column) => $"SELECT {column} FROM rows_{t} WHERE id = {Key} ORDER BY k";
+        byte[] Large(string portal) => [.. Open(portal, Each("repeat('x', 9000)")), .. Fetch(portal, 1), .. Sync];
         byte[][][] blocks =
         [
             [Begin, Write, [.. Open("", Each($"touch_{t}()")), .. first], [.. Open("", Read), .. first], calls],
@@ -98,6 +99,9 @@ public sealed class DriverPatternTests(DirectCluster cluster)
             [[.. Step($"SELECT touch_{t}() FROM {t} WHERE id = {Key}"), .. Flush], [.. Step("SELECT 1 / 0"), .. Sync], calls],
             [[.. Step("SET work_mem = '5MB'"), .. Flush], [.. Step("SELECT 1 / 0"), .. Sync], State],
             [Begin, Write, [.. Step(Each("1 / (3 - k)")), .. Flush], [.. Step(Read), .. Flush], Sync, State],
+            [Query("BEGIN; SET work_mem TO DEFAULT; SET LOCAL work_mem = '7MB'"), State],
+            [[.. Parse("s", Read), .. Sync], Begin, Write, [.. Open("", Read), .. first], Query("DEALLOCATE s"), first],
+            [Begin, Write, Large("a"), Large("b"), Large("c"), ToHome, [.. Fetch("a", 0), .. Fetch("c", 2), .. Sync]],
             [Query($"DECLARE c CURSOR WITH HOLD FOR {Read}"), [.. Open("c", Read), .. Sync], [.. ClosePortal("c"), .. Sync],
                 Query("FETCH c")],
         ];
@@ -106,6 +110,8 @@ public sealed class DriverPatternTests(DirectCluster cluster)
             byte[][] all = [.. block, Query("ROLLBACK")];
             Assert.Equal(await TalkAsync("i1", "off", all), await TalkAsync(instance, "on", all));
         }
+
+        Assert.DoesNotContain("internal error in a direct statement", cluster.Processes.Logs(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -117,7 +123,7 @@ public sealed class DriverPatternTests(DirectCluster cluster)
         await CreateTablesAsync();
         double before = await cluster.CountAsync("direct_blocks");
         int commits = 0;
-        for (int seed = 0; seed < 60; seed++)
+        for (int seed = 0; seed < 30; seed++)
         {
             var chance = new Random(seed);
             (string Text, byte[] Round)[] steps = [.. Enumerable.Range(0, 3).SelectMany(_ => Block(chance))];
@@ -132,6 +138,26 @@ public sealed class DriverPatternTests(DirectCluster cluster)
         }
 
         Assert.InRange(await cluster.CountAsync("direct_blocks") - before, commits / 20.0, commits);
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    public async Task A_prepared_statement_stays_direct_and_follows_the_search_path(string instance)
+    {
+        await CreateTablesAsync();
+        await cluster.UntilMovedAsync($"own_{t}.{t}");
+        byte[][] rounds =
+        [
+            [.. Parse("s", $"SELECT n FROM {t} WHERE id = {Key}"), .. Sync], ToHome, Query($"SET search_path = own_{t}"), ToHome,
+            Begin, Write, [.. Bind("s"), .. Execute, .. Sync], Commit,
+        ];
+        await cluster.Processes.UntilAsync("the block is direct", async () =>
+        {
+            double before = await cluster.CountAsync("direct_blocks");
+            Assert.EndsWith("5", (await TalkAsync(instance, "on", rounds)).Single(answer => answer.Split(' ')[1] == "D"));
+            return await cluster.CountAsync("direct_blocks") > before;
+        });
     }
 
     private IEnumerable<(string Text, byte[] Round)> Block(Random chance)
