@@ -270,8 +270,7 @@ internal sealed class DirectClient : IDisposable
             SenderId = session.HasBlocks ? session.ProcessId : null,
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
-            OnlyDescribes = round.OnlyDescribes,
-            IsOpen = round.IsOpen,
+            NeedsNoRows = round.OnlyDescribes,
             Taken = !Draws.IsEmpty && round.Steps.Exists(step => step.Text.MayAskForDraws) ? [.. Draws.Taken] : [],
         };
 

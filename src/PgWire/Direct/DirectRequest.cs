@@ -21,11 +21,11 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>The name of the statement that it prepares for later rounds; null for none. The reply gives its types.</summary>
     public string? Describes { get; init; }
 
-    /// <inheritdoc cref="DirectRound.OnlyDescribes"/>
-    public bool OnlyDescribes { get; init; }
+    /// <summary>It only describes a statement, or only uses its client's session. The home can answer it as well.</summary>
+    public bool NeedsNoRows { get; init; }
 
     /// <inheritdoc cref="DirectRound.IsOpen"/>
-    public bool IsOpen { get; init; }
+    public bool IsOpen => Messages.Span is not ([(byte)'Q', ..] or [.., (byte)'S', 0, 0, 0, sizeof(int)]);
 
     /// <summary>The tables that it is expected to use. The owner first waits briefly for changes of these.</summary>
     public uint[] Spaces { get; init; } = [];
@@ -50,9 +50,6 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
 
     /// <inheritdoc cref="RoundTerms.Settings"/>
     public byte[]? Settings { get; init; }
-
-    /// <summary>It uses no tables, and is in no block. The owner is not told this.</summary>
-    public bool UsesOnlySession { get; init; }
 
     /// <inheritdoc cref="RoundTerms.Taken"/>
     public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];

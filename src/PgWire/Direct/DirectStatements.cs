@@ -46,10 +46,9 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
 
         rented?.GiveBack();
-        bool needsNoRows = request.OnlyDescribes || request.UsesOnlySession;
         BlockState? withRows = request.Block is { Portals.Count: > 0 } block && block.Portals.Any(open => open.RowCount > 0) ? block : null;
         request = withRows is null ? request : request with { Block = withRows.WithoutRows() };
-        ValueTask<DirectReply> asking = needsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request);
+        ValueTask<DirectReply> asking = request.NeedsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request);
         return ReplyAsync(request, withRows is null ? asking : AddRowsAsync(asking, withRows));
     }
 

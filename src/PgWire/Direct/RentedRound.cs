@@ -87,7 +87,7 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
         if (request.Messages.Span[0] != (byte)'Q')
         {
             // An open round gets a Sync too. That must not commit, because the client's next messages may still fail.
-            if (request is { IsOpen: true, OnlyDescribes: false } && session.Sql.Status == TransactionStatus.Idle)
+            if (request is { IsOpen: true, NeedsNoRows: false } && session.Sql.Status == TransactionStatus.Idle)
             {
                 throw session.Refuse(HomeReason.Command);
             }

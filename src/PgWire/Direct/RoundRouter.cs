@@ -74,7 +74,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             if (settings is not null && request.Block is null && UsesOnlySession(keys) && places.Nearest is { } holder)
             {
                 DirectBackoff? ofPlan = keys.Found is [var lead, ..] ? BackoffOf(lead) : null;
-                return new RoundRoute(request with { Settings = settings, UsesOnlySession = true }) { Owner = holder, Backoff = ofPlan };
+                return new RoundRoute(request with { Settings = settings, NeedsNoRows = true }) { Owner = holder, Backoff = ofPlan };
             }
 
             request = keys.ChangesSession || request.Block is { ChangesSession: true } ? request with { Settings = settings } : request;

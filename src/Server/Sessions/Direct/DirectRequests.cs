@@ -23,8 +23,7 @@ internal static class DirectRequests
             Bucket = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
             Drawn = DirectValues.ReadDrawn(ref reader) is [var drawn] ? drawn : null,
             Describes = DirectValues.ReadList(ref reader, static (ref from) => from.ReadString()).FirstOrDefault(),
-            OnlyDescribes = reader.ReadBoolean(),
-            IsOpen = reader.ReadBoolean(),
+            NeedsNoRows = reader.ReadBoolean(),
             MayCommit = reader.ReadBoolean(),
             MayBeLarge = reader.ReadBoolean(),
             MayBeStale = reader.ReadBoolean(),
@@ -56,8 +55,7 @@ internal static class DirectRequests
         writer.WriteInt64OrNil(request.Bucket);
         writer.WriteDrawn(request.Drawn is { } drawn ? [drawn] : []);
         writer.WriteList<string>(request.Describes is { } described ? [described] : [], static (to, name) => to.WriteString(name));
-        writer.WriteBoolean(request.OnlyDescribes);
-        writer.WriteBoolean(request.IsOpen);
+        writer.WriteBoolean(request.NeedsNoRows);
         writer.WriteBoolean(request.MayCommit);
         writer.WriteBoolean(request.MayBeLarge);
         writer.WriteBoolean(request.MayBeStale);
