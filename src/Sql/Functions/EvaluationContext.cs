@@ -10,8 +10,8 @@ public interface ISequenceAccess
     /// <summary>nextval: 42P01 for an unknown sequence, 42809 when the relation is none, 2200H at its end.</summary>
     long NextValue(uint sequenceOid);
 
-    /// <summary>As <see cref="NextValue"/>, for the hidden row id of a partition. No privilege is needed.</summary>
-    long NextRowId(uint sequenceOid);
+    /// <summary>As <see cref="NextValue"/>, for a hidden row id, which needs no privilege. Null for another sequence.</summary>
+    long? NextRowId(uint sequenceOid);
 
     /// <summary>currval: 55000 before the first nextval of the session.</summary>
     long CurrentValue(uint sequenceOid);
@@ -43,6 +43,9 @@ public interface ISessionFacts
 
     /// <summary>Address and port of client and server, null on local sockets.</summary>
     string? RemoteAddress { get; }
+
+    /// <summary>True while an expression runs as admin although another user may have written it.</summary>
+    bool IsRestricted { get; }
 }
 
 /// <summary>

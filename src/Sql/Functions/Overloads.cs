@@ -251,7 +251,7 @@ internal static class Overloads
                 Definition = function,
                 ArgumentTypes = actual,
                 ResultType = result,
-                Body = MakeBody(function, actual, result),
+                Body = SessionCalls.Guard(function, MakeBody(function, actual, result)),
             };
         }
 

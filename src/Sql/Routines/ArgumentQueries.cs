@@ -10,6 +10,7 @@ internal sealed class ArgumentQueries(IRoutineSession session) : IArgumentQuerie
 {
     public QueryRows Run(string function, string sql)
     {
+        SessionCalls.Admit(function, session.Evaluation);
         string text = StandardText(sql, session.Evaluation);
         if (SqlParser.ParseScript(text).Where(statement => statement is not EmptyStatement).ToArray() is not [QueryStatement query]
             || query.Query is { Body: SelectBody { Into: not null } }

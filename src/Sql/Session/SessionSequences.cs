@@ -57,7 +57,7 @@ internal sealed class SessionSequences(
 
     public long NextValue(uint sequenceOid) => Draw(FindToDraw(sequenceOid));
 
-    public long NextRowId(uint sequenceOid) => Draw(Find(sequenceOid));
+    public long? NextRowId(uint sequenceOid) => Find(sequenceOid) is { IsRowId: true } sequence ? Draw(sequence) : null;
 
     private long Draw(SequenceDef sequence)
     {

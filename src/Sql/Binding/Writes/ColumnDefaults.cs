@@ -1,3 +1,5 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -35,8 +37,27 @@ internal static class ColumnDefaults
             ? BoundConstant.NullOf(column.Type)
             : StoredExpressionBinder.BindConstantExpression(
                 stored, SqlParser.ParseExpression(text), column.Type, column.TypeModifier, column.Name);
-        return DomainChecks.ConstrainStored(stored, value, column, 0);
+        return NumbersRows(column) ? AsRowId(value) : DomainChecks.ConstrainStored(stored, value, column, 0);
     }
+
+    /// <summary>True for the hidden row id of a table that was created without a primary key.</summary>
+    public static bool NumbersRows(ColumnDef column) => column is { IsHidden: true, IsKeyField: false, DefaultText: not null };
+
+    /// <summary>Whoever may write the row may number it, so this <c>nextval</c> asks for no privilege.</summary>
+    private static BoundExpression AsRowId(BoundExpression nextValue) => ExpressionRewriter.Rewrite(
+        nextValue, node => node is not BoundCall { Function: { Name: "nextval", Definition.StoredCall: null } next } call
+            ? null
+            : call with { Function = WithoutPrivilege(next) });
+
+    private static ResolvedFunction WithoutPrivilege(ResolvedFunction next) => new()
+    {
+        Definition = next.Definition,
+        ArgumentTypes = next.ArgumentTypes,
+        ResultType = next.ResultType,
+        Body = (sequence, context) => SessionFunctions.Sequences(context).NextRowId((uint)sequence[0].AsInt) is { } id
+            ? Datum.Int(id)
+            : next.Body!(sequence, context),
+    };
 
     private static BoundExpression[] MakeDefaults(BindingContext context, TableDef table)
     {

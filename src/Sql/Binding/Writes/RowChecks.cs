@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -45,29 +44,16 @@ internal static class RowChecks
         TableDef store = leaf.Store;
 
         // A table that got its primary key later still numbers its rows.
-        ColumnDef? key = store.Columns.FirstOrDefault(column => column is { IsHidden: true, IsKeyField: false, DefaultText: not null });
+        ColumnDef? key = store.Columns.FirstOrDefault(ColumnDefaults.NumbersRows);
         if (key is null && store.Checks.Count + store.ComputedIndexes.Length == 0 && store.Columns.All(one => one.GeneratedText is null))
         {
             return [];
         }
 
         BoundRange range = Binder.TableSource(store).Range;
-        BoundCheck[] rowId = key is null ? [] : [new BoundCheck(key.Name, NextRowId(stored, key)) { Kind = CheckKind.RowId }];
+        BoundCheck[] rowId = key is null ? [] : [new BoundCheck(key.Name, ColumnDefaults.Bind(stored, key)) { Kind = CheckKind.RowId }];
         return rowId.Concat(OfTable(stored, store, range)).Select(check => check with { Store = range });
     }
-
-    /// <summary>The writer has privileges only on the named table, so the leaf's sequence asks for none.</summary>
-    private static BoundExpression NextRowId(BindingContext stored, ColumnDef column) => ExpressionRewriter.Rewrite(
-        ColumnDefaults.Bind(stored, column), node => node is not BoundCall { Function: var next } call ? null : call with
-        {
-            Function = new ResolvedFunction
-            {
-                Definition = next.Definition,
-                ArgumentTypes = next.ArgumentTypes,
-                ResultType = next.ResultType,
-                Body = (sequence, context) => Datum.Int(SessionFunctions.Sequences(context).NextRowId((uint)sequence[0].AsInt)),
-            },
-        });
 
     private static BoundExpression BindCheck(BindingContext context, CheckDef check, BoundRange range) =>
         StoredExpressionBinder.BindTableExpression(context, SqlParser.ParseExpression(check.Text), range, SqlType.Bool);

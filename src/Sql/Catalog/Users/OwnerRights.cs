@@ -9,7 +9,10 @@ internal readonly record struct CodeOwner(uint User, uint Schema)
     /// <summary>False for expressions that the running statement contains. Another user may have stored the others.</summary>
     public bool IsStored { get; private init; }
 
-    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true };
+    /// <summary>True when users other than the owner can write the expressions, as ALTER or TRIGGER on a table allows.</summary>
+    public bool IsShared { get; init; }
+
+    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true, IsShared = true };
 
     public static CodeOwner Of(DomainType domain) => new(domain.Row.Owner, domain.Row.SchemaOid) { IsStored = true };
 }
@@ -20,7 +23,8 @@ internal readonly record struct CodeOwner(uint User, uint Schema)
 ///
 /// 1. While DDL runs, no stored function is called before an identity is named.
 /// 2. The caller cannot get the owner's rights: his functions keep his rights, and his schemas leave the search path.
-/// 3. Admin's rights go only to admin's functions, also when admin maintains a table of its own.
+/// 3. Admin's rights go only to admin's functions, also when admin maintains a table of its own. Built-in functions that
+///    would use them are refused in expressions that another user may have written.
 /// 4. Settings that the owner's code changes are restored afterwards.
 /// </summary>
 internal sealed class OwnerRights(SessionIdentity identity, SessionSettings settings)
@@ -53,7 +57,7 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             settings.Set(SessionPath.Setting, path, isLocal: true);
         }
 
-        identity.Definer = owner.User;
+        (identity.Definer, identity.IsRestricted) = (owner.User, owner is { User: UserCatalog.Admin, IsShared: true });
         return scope;
     }
 
@@ -103,14 +107,14 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
 
     private Scope Enter(State next)
     {
-        var scope = new Scope(this, state, identity.Definer);
+        var scope = new Scope(this, state, identity.Definer, identity.IsRestricted);
         state = next;
         return scope;
     }
 
     private void Leave(in Scope scope)
     {
-        (state, identity.Definer) = (scope.Before, scope.Definer);
+        (state, identity.Definer, identity.IsRestricted) = (scope.Before, scope.Definer, scope.IsRestricted);
         if (scope.Mark is { } mark && mark < settings.Mark)
         {
             settings.RollbackTo(mark);
@@ -118,7 +122,8 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
     }
 
     /// <summary>Restores the identity when it is disposed of. The default value does nothing.</summary>
-    internal readonly record struct Scope(OwnerRights? Rights, State Before, uint? Definer, int? Mark = null) : IDisposable
+    internal readonly record struct Scope(OwnerRights? Rights, State Before, uint? Definer, bool IsRestricted, int? Mark = null)
+        : IDisposable
     {
         public void Dispose() => Rights?.Leave(this);
     }

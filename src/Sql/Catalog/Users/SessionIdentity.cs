@@ -28,6 +28,9 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
         set => (field, ofIds.IsCurrent) = (value, value == field && ofIds.IsCurrent);
     }
 
+    /// <summary>True while an expression runs as admin although another user may have written it. A stored function ends that.</summary>
+    public bool IsRestricted { get; set; }
+
     /// <summary>Id of whose rights count, whether or not it was dropped.</summary>
     public uint ActorId
     {

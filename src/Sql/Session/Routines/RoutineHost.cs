@@ -44,7 +44,8 @@ internal sealed class RoutineHost(
         }
 
         watch?.Start();
-        return function.Settings.Count == 0 && ownerRights.DefinerOf(function) == settings.Identity!.Definer && !transaction.HasDdl;
+        return function.Settings.Count == 0 && ownerRights.DefinerOf(function) == settings.Identity!.Definer
+            && !settings.Identity.IsRestricted && !transaction.HasDdl;
     }
 
     public IDisposable Enter(StoredFunction function)
@@ -54,7 +55,7 @@ internal sealed class RoutineHost(
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);
         try
         {
-            settings.Identity!.Definer = ownerRights.DefinerOf(function);
+            (settings.Identity!.Definer, settings.Identity.IsRestricted) = (ownerRights.DefinerOf(function), false);
             foreach ((string name, string value) in function.Settings)
             {
                 settings.Set(name, value, isLocal: true);

@@ -225,11 +225,13 @@ internal sealed class SessionPlans(
             .Where(space => catalog.FindTableBySpace(space) is { } table && catalog.Reached(table).ReferringKeys.Count > 0),
     ];
 
-    /// <summary>A refresh may run another user's function with that user's rights, which an inlined body would lose.</summary>
-    private bool MayInline(StoredFunction function, Statement statement, CatalogState catalog)
+    /// <summary>
+    /// In foreign key actions and refreshes, <see cref="OwnerRights"/> decides the rights of each call. An inlined body would bypass that.
+    /// </summary>
+    private static bool MayInline(StoredFunction function, Statement statement, CatalogState catalog, bool isOfKey)
     {
-        bool keepsRights = statement.NewTable == 0 || function.Owner == rights.Actor.Id;
-        return keepsRights && StatementRights.IsPublic(function, catalog.Users);
+        bool isRefresh = statement.NewTable != 0 && catalog.Catalog.FindRelation(statement.NewTable) is TableDef { Materialized: not null };
+        return !isOfKey && !isRefresh && StatementRights.IsPublic(function, catalog.Users);
     }
 
     private CachedPlan MakePlan(
@@ -246,7 +248,7 @@ internal sealed class SessionPlans(
             Variables = variables,
             CatalogOfBodies = catalog.Catalog,
             IsForExecution = true,
-            MayInline = function => MayInline(function, statement, catalog),
+            MayInline = function => MayInline(function, statement, catalog, isOfKey),
         };
         var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
             evaluation, declared, options);

@@ -13,6 +13,8 @@ internal sealed class SessionFacts(
 
     public string SessionUser => identity.Authorized.Name;
 
+    public bool IsRestricted => identity.IsRestricted;
+
     public string Database => login.Options.Database;
 
     public long TransactionId

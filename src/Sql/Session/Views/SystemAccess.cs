@@ -54,13 +54,14 @@ internal sealed class SystemAccess(
         get
         {
             UserCatalog users = transaction.Users;
+            bool showsVerifiers = identity is { ActorId: UserCatalog.Admin, IsRestricted: false };
             return [.. users.Users.Concat(users.Predefined).Select(entry => new RoleEntry(
                 entry.Id, entry.Name, !entry.IsRole && users.MayLogin(entry.Id), entry.Id == UserCatalog.Admin,
                 users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
                 CanCreateDatabase = users.Holds(entry.Id, "create", "universe", 0),
                 CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
-                Verifier = identity.ActorId == UserCatalog.Admin && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
+                Verifier = showsVerifiers && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
                 BypassesPolicies = entry.Attributes.BypassesPolicies,
                 Inherits = entry.Attributes.Inherits,
                 ConnectionLimit = entry.Attributes.ConnectionLimit,
