@@ -25,7 +25,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     public bool NeedsNoRows { get; init; }
 
     /// <inheritdoc cref="DirectRound.IsOpen"/>
-    public bool IsOpen => Messages.Span is not ([(byte)'Q', ..] or [.., (byte)'S', 0, 0, 0, sizeof(int)]);
+    public bool IsOpen => DirectRound.AreOpen(Messages.Span);
 
     /// <summary>The tables that it is expected to use. The owner first waits briefly for changes of these.</summary>
     public uint[] Spaces { get; init; } = [];

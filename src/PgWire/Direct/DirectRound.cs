@@ -36,6 +36,9 @@ internal sealed class DirectRound
     /// <summary>Of the messages that were read, the bytes up to the end of the last Execute or Flush.</summary>
     private int openLength;
 
+    /// <summary>One of the messages that were read describes a statement.</summary>
+    private bool describes;
+
     private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals) =>
         (this.find, this.mayName, this.mayNamePortals) = (find, mayName, mayNamePortals);
 
@@ -66,7 +69,7 @@ internal sealed class DirectRound
     public bool UsesPortals { get; private set; }
 
     /// <summary>True when it gets no ReadyForQuery. Outside a block, such a round may only describe.</summary>
-    public bool IsOpen { get; private init; }
+    public bool IsOpen => AreOpen(Messages.Span);
 
     public bool IsQuery => Steps is [{ Text.ParameterOids: null }];
 
@@ -90,14 +93,8 @@ internal sealed class DirectRound
         ReadOnlyMemory<byte> all = start.IsSingleSegment ? start.First : start.ToArray();
         try
         {
-            var whole = new DirectRound(find, mayName, mayNamePortals);
-            if (whole.TryRead(all))
-            {
-                return whole;
-            }
-
-            var open = new DirectRound(find, mayName, mayNamePortals) { IsOpen = true };
-            return whole.openLength > 0 && !IsArriving(buffer, inBlock: false) && open.TryRead(all[..whole.openLength]) ? open : null;
+            var round = new DirectRound(find, mayName, mayNamePortals);
+            return round.TryRead(all) ? round : round.openLength > 0 && !IsArriving(buffer, inBlock: false) ? round.OpenPart() : null;
         }
         catch (DbException)
         {
@@ -139,6 +136,9 @@ internal sealed class DirectRound
         return awaitsExecute;
     }
 
+    /// <summary>True unless a round is a Query or ends with Sync. No Execute or Flush ends with the bytes of a Sync.</summary>
+    public static bool AreOpen(ReadOnlySpan<byte> messages) => messages is not ([(byte)'Q', ..] or [.., (byte)'S', 0, 0, 0, sizeof(int)]);
+
     /// <summary>True for the types of messages that a direct round can have.</summary>
     public static bool MayHold(byte type) => (char)type is 'Q' or 'P' or 'B' or 'D' or 'E' or 'C' or 'H' or 'S';
 
@@ -170,50 +170,76 @@ internal sealed class DirectRound
 
     private bool Exists(string name) => closed?.Contains(name) != true && find(name) is not null;
 
+    /// <summary>Reads messages until one ends the round, one cannot be direct, or none is left. True for a complete round.</summary>
     private bool TryRead(ReadOnlyMemory<byte> all)
     {
-        bool describes = false;
         for (ReadOnlyMemory<byte> rest = all; Take(ref rest) is var (type, body);)
         {
-            var message = new MessageParser(body.Span);
             bool isFirst = Messages.IsEmpty;
             Messages = all[..^rest.Length];
-            switch ((char)type)
+            if (type == 'Q' && isFirst)
             {
-                case 'Q' when isFirst:
-                    Steps.Add(new RoundStep("", new DirectText(message.CString(), null)));
-                    return message.IsAtEnd;
-                case 'S':
-                    return body.IsEmpty && IsComplete(describes);
-                case 'H' when body.IsEmpty:
-                case 'E' when TryUsePortal(message.CStringBytes()):
-                    openLength = Messages.Length;
-                    continue;
-                case 'P' when TryParse(Names.Get(message.CStringBytes()), new DirectText(message.CString(), message.ParameterOids())):
-                case 'B' when MayBeOwn(message.CStringBytes())
-                    && TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]):
-                case 'C' or 'D' when body.Span is [(byte)'P', ..] && message.Byte() > 0 && TryUsePortal(message.CStringBytes()):
-                    continue;
-                case 'D' when body.Span is [(byte)'S', ..] && message.Byte() > 0
-                    && (describes = TextOf(Names.Get(message.CStringBytes())) is not null):
-                    continue;
-                case 'C' when mayName && Steps.Count == 0 && !describes && body.Span is [(byte)'S', not 0, ..]:
-                    message.Byte();
-                    TryClose(message.CString());
-                    message.End();
-                    Closes++;
-                    continue;
-                default:
-                    return false;
+                var query = new MessageParser(body.Span);
+                Steps.Add(new RoundStep("", new DirectText(query.CString(), null)));
+                return query.IsAtEnd;
             }
+
+            if (type == 'S' || !TryAdd((char)type, body))
+            {
+                return type == 'S' && body.IsEmpty && IsComplete();
+            }
+
+            openLength = (char)type is 'E' or 'H' ? Messages.Length : openLength;
         }
 
-        return IsOpen && IsComplete(describes);
+        return false;
+    }
+
+    /// <summary>Adds a message of the extended protocol. False when only the client's session can run it.</summary>
+    private bool TryAdd(char type, ReadOnlyMemory<byte> body)
+    {
+        var message = new MessageParser(body.Span);
+        char target = type is 'C' or 'D' && !body.IsEmpty ? (char)message.Byte() : default;
+        switch (type, target)
+        {
+            case ('H', _):
+                return body.IsEmpty;
+            case ('P', _):
+                return TryParse(Names.Get(message.CStringBytes()), new DirectText(message.CString(), message.ParameterOids()));
+            case ('B', _):
+                return MayBeOwn(message.CStringBytes()) && TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]);
+            case ('E', _) or ('C' or 'D', 'P'):
+                UsesPortals = true;
+                return MayBeOwn(message.CStringBytes());
+            case ('D', 'S'):
+                describes = true;
+                return TextOf(Names.Get(message.CStringBytes())) is not null;
+            case ('C', 'S') when mayName && Steps.Count == 0 && !describes && body.Span is [_, not 0, ..]:
+                TryClose(message.CString());
+                message.End();
+                Closes++;
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>After <see cref="TryRead"/> has failed, returns the round that ends with the last Execute or Flush, or null.</summary>
+    private DirectRound? OpenPart()
+    {
+        DirectRound open = this;
+        if (Messages.Length > openLength)
+        {
+            // The later messages have changed this round.
+            open = new DirectRound(find, mayName, mayNamePortals);
+            open.TryRead(Messages[..openLength]);
+        }
+
+        return open.IsComplete() ? open : null;
     }
 
     /// <summary>True when the messages that were read can be a round by themselves.</summary>
-    /// <param name="describes">One of them describes a statement.</param>
-    private bool IsComplete(bool describes)
+    private bool IsComplete()
     {
         OnlyDescribes = (describes || Named is not null) && prepared is null && Steps is [{ Binding.IsEmpty: true }];
         return OnlyDescribes || (Steps.Count == 0 ? !describes : Steps.TrueForAll(step => !step.Binding.IsEmpty));
@@ -221,12 +247,6 @@ internal sealed class DirectRound
 
     /// <summary>False when the name may be that of a cursor of the client's session.</summary>
     private bool MayBeOwn(ReadOnlySpan<byte> portal) => portal.IsEmpty || mayNamePortals;
-
-    private bool TryUsePortal(ReadOnlySpan<byte> name)
-    {
-        UsesPortals = true;
-        return MayBeOwn(name);
-    }
 
     private bool TryParse(string name, DirectText text)
     {

@@ -30,8 +30,8 @@ internal sealed class BlockPortals(Portals portals, SessionTransaction transacti
     {
         CatalogSnapshot catalog = transaction.Catalog.Catalog;
         ResultColumn[]? columns = carried.Columns?.Select(column => new ResultColumn(
-            column.Name, SqlType.ByOid(column.TypeOid) ?? catalog.FindType(column.TypeOid) ?? throw ResultColumn.TypeChanged(),
-            column.TypeModifier, column.TableOid, column.Number)
+            column.Name, catalog.FindType(column.TypeOid) ?? throw ResultColumn.TypeChanged(), column.TypeModifier,
+            column.TableOid, column.Number)
         {
             IsOutdated = column.IsOutdated,
         }).ToArray();

@@ -182,7 +182,7 @@ internal sealed class PreparedStatements(
         (now?.Count ?? 0) != told.Columns.Count ? throw ResultColumn.TypeChanged() : now?.Zip(told.Columns, (column, old) => column with
         {
             Name = old.Name,
-            Type = SqlType.ByOid(old.Oid) ?? transaction.Catalog.Catalog.FindType(old.Oid) ?? throw ResultColumn.TypeChanged(),
+            Type = transaction.Catalog.Catalog.FindType(old.Oid) ?? throw ResultColumn.TypeChanged(),
         }).ToArray();
 
     private static DbException Missing(string name) => new(
