@@ -86,6 +86,9 @@ public abstract class BoundStatement
     /// <summary>Those of <see cref="AllAccesses"/> whose tables are locked before the statement runs.</summary>
     internal IReadOnlyList<RelationAccess> LockedAccesses => field ??= PartitionAccesses.Locked(AllAccesses);
 
+    /// <inheritdoc cref="StatementUses.HasTextOfUsers"/>
+    internal bool HasTextOfUsers { get; set; }
+
     /// <summary>Types of $1..$n.</summary>
     public IReadOnlyList<SqlType> ParameterTypes { get; set; } = [];
 

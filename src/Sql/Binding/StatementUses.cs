@@ -17,6 +17,9 @@ internal sealed class StatementUses
     /// <summary>The number of calls of stored functions, including inlined ones.</summary>
     public int StoredCalls { get; set; }
 
+    /// <summary>True if a view, a parameter's default or a domain's check of a user other than admin was bound.</summary>
+    public bool HasTextOfUsers { get; private set; }
+
     /// <summary>True if a table has row-level security. The bound statement is then valid only until users or rights change.</summary>
     public bool HasAskedPolicies { get; set; }
 
@@ -25,4 +28,7 @@ internal sealed class StatementUses
 
     /// <summary>A table whose policies restrict the statement, or null.</summary>
     public TableDef? Guarded { get; set; }
+
+    /// <summary>Notes that the statement includes the text of an object, which the object's owner can replace.</summary>
+    public void NoteTextOf(uint owner) => HasTextOfUsers |= owner != UserCatalog.Admin;
 }

@@ -37,8 +37,8 @@ internal static class SessionCalls
         {
             throw new DbException(
                 SqlStates.InsufficientPrivilege, $"cannot call {function}() with admin's privileges within security-restricted operation",
-                "The call is stored in a table or view that other users may have changed.",
-                "If the call is intended, move it into a SECURITY DEFINER function.");
+                "The call runs together with stored expressions that other users may have changed.",
+                "If the call is intended, move it into a VOLATILE function that admin owns.");
         }
     }
 }

@@ -203,6 +203,7 @@ internal static class StoredCallBinder
         if (own.Length == 0)
         {
             BindingContext stored = context.InStoredText();
+            stored.Uses.NoteTextOf(called.Function.Owner);
             own =
             [
                 ExpressionBinder.Bind(

@@ -123,6 +123,7 @@ internal static class DomainChecks
 
         foreach (CheckDef check in domain.Row.Checks.Select(one => one.Check).OrderBy(check => check.Name, StringComparer.Ordinal))
         {
+            context.Uses.NoteTextOf(domain.Row.Owner);
             violations.Add(
                 Raise(
                     new BoundNot(StoredExpressionBinder.BindDomainCheck(context, SqlParser.ParseExpression(check.Text), value)), domain,

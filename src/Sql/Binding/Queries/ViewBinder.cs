@@ -51,6 +51,7 @@ internal static class ViewBinder
         }
 
         BindingContext stored = target.Context.InStoredText();
+        stored.Uses.NoteTextOf(view.Owner);
         BoundQuery query = QueryBinder.Bind(stored.InView(view), SqlParser.ParseQuery(view.Text), null, true);
         IReadOnlyList<ResultColumn> inner = query.ResultColumns;
         if (inner.Count != view.Columns.Count)

@@ -9,10 +9,7 @@ internal readonly record struct CodeOwner(uint User, uint Schema)
     /// <summary>False for expressions that the running statement contains. Another user may have stored the others.</summary>
     public bool IsStored { get; private init; }
 
-    /// <summary>True when users other than the owner can write the expressions, as ALTER or TRIGGER on a table allows.</summary>
-    public bool IsShared { get; init; }
-
-    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true, IsShared = true };
+    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true };
 
     public static CodeOwner Of(DomainType domain) => new(domain.Row.Owner, domain.Row.SchemaOid) { IsStored = true };
 }
@@ -57,9 +54,12 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             settings.Set(SessionPath.Setting, path, isLocal: true);
         }
 
-        (identity.Definer, identity.IsRestricted) = (owner.User, owner is { User: UserCatalog.Admin, IsShared: true });
+        (identity.Definer, identity.IsRestricted) = (owner.User, owner is { User: UserCatalog.Admin, IsStored: true });
         return scope;
     }
+
+    /// <summary>Lifts the restriction of the current scope, whose expressions only admin can have written.</summary>
+    public void TrustExpressions() => identity.IsRestricted = false;
 
     /// <summary>Returns the value of <see cref="SessionIdentity.Definer"/> for a call.</summary>
     public uint? DefinerOf(StoredFunction function)

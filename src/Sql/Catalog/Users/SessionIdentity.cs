@@ -31,6 +31,9 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
     /// <summary>True while an expression runs as admin although another user may have written it. A stored function ends that.</summary>
     public bool IsRestricted { get; set; }
 
+    /// <summary>The user for whom the system views are filtered.</summary>
+    public uint ViewerId => IsRestricted ? UserCatalog.Public : ActorId;
+
     /// <summary>Id of whose rights count, whether or not it was dropped.</summary>
     public uint ActorId
     {

@@ -469,6 +469,11 @@ internal sealed partial class AlterTable
     private void SetDefault(AlterDefaultAction change)
     {
         int ordinal = Ordinal(change.Column);
+        if (table.Columns[ordinal].IsHidden)
+        {
+            throw Refusal(SqlStates.FeatureNotSupported, change.Column, "is a system column", "its default cannot be changed");
+        }
+
         if (table.Columns[ordinal] is { Identity: not IdentityKind.None } or { GeneratedText: not null })
         {
             throw Refusal(SqlStates.SyntaxError, change.Column, "is an identity or generated column", "use DROP IDENTITY or DROP EXPRESSION first");

@@ -40,7 +40,7 @@ internal sealed class RoutineHost(
     {
         if (asksRight)
         {
-            rights.CheckExecute(function);
+            rights.CheckExecute(function, settings.Identity!.IsRestricted ? ownerRights.Reader : settings.Identity.ActorId);
         }
 
         watch?.Start();

@@ -225,13 +225,28 @@ internal sealed class SessionPlans(
             .Where(space => catalog.FindTableBySpace(space) is { } table && catalog.Reached(table).ReferringKeys.Count > 0),
     ];
 
-    /// <summary>
-    /// In foreign key actions and refreshes, <see cref="OwnerRights"/> decides the rights of each call. An inlined body would bypass that.
-    /// </summary>
-    private static bool MayInline(StoredFunction function, Statement statement, CatalogState catalog, bool isOfKey)
+    /// <summary>An inlined body has the plan's rights, so it stays a call where <see cref="OwnerRights"/> would give it others.</summary>
+    /// <param name="isLent">The plan is a foreign key action, a trigger's condition or a refresh.</param>
+    private bool MayInline(StoredFunction function, Statement statement, CatalogState catalog, bool isLent)
     {
-        bool isRefresh = statement.NewTable != 0 && catalog.Catalog.FindRelation(statement.NewTable) is TableDef { Materialized: not null };
-        return !isOfKey && !isRefresh && StatementRights.IsPublic(function, catalog.Users);
+        bool isOfRunner = function.Owner == UserCatalog.Admin || (statement.NewTable != 0 && function.Owner == rights.Actor.Id);
+        bool keepsRights = !isLent || (isOfRunner && function.Volatility != Volatility.Volatile);
+        return keepsRights && StatementRights.IsPublic(function, catalog.Users);
+    }
+
+    private Binder BinderFor(
+        Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
+    {
+        bool isStoredText = isOfKey || variables?.IsKeptText == true;
+        var options = new BindOptions
+        {
+            Policies = isOfKey ? null : rights.Reader,
+            Variables = variables,
+            CatalogOfBodies = catalog.Catalog,
+            IsForExecution = true,
+            MayInline = function => MayInline(function, statement, catalog, isLent: isStoredText),
+        };
+        return new Binder(isStoredText ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared, options);
     }
 
     private CachedPlan MakePlan(
@@ -242,16 +257,7 @@ internal sealed class SessionPlans(
         work.Watch?.Start();
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
-        var options = new BindOptions
-        {
-            Policies = isOfKey ? null : rights.Reader,
-            Variables = variables,
-            CatalogOfBodies = catalog.Catalog,
-            IsForExecution = true,
-            MayInline = function => MayInline(function, statement, catalog, isOfKey),
-        };
-        var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
-            evaluation, declared, options);
+        Binder binder = BinderFor(statement, declared, catalog, isOfKey, variables);
         settings.Types.WasTimeRead = false;
         BoundStatement bound = binder.Bind(statement);
         bool isOfMoment = settings.Types.WasTimeRead;
@@ -285,7 +291,7 @@ internal sealed class SessionPlans(
             Catalog = catalog,
             Statement = statement,
             Settings = PlanSettings.Of(settings.Types),
-            Reader = binder.Uses.HasAskedPolicies ? options.Policies : null,
+            Reader = binder.Uses.HasAskedPolicies && !isOfKey ? rights.Reader : null,
             IsOfMoment = isOfMoment,
             IsPersonal = binder.Uses.IsPersonal,
             Guarded = binder.Uses.Guarded,

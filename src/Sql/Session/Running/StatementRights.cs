@@ -91,18 +91,19 @@ internal sealed class StatementRights(
         }
     }
 
-    /// <summary>42501 unless the actor may execute the function.</summary>
-    public void CheckExecute(StoredFunction function)
+    /// <summary>42501 unless the user may execute the function.</summary>
+    public void CheckExecute(StoredFunction function, uint user)
     {
-        if (mayExecute != (transaction.Users, identity.ActorId, function.Id))
+        if (mayExecute != (transaction.Users, user, function.Id))
         {
             // The public right on a new function reaches the shared users only with the commit.
             if (!IsPublic(function, transaction.Users) && !(transaction.HasDdl && IsPublic(function, transaction.Catalog.Users)))
             {
-                Gate.Require(AccessCommand.Call, function.AsObject);
+                UserEntry caller = transaction.Users.Find(user) ?? transaction.Users.Find(UserCatalog.Public)!;
+                new AccessGate(transaction.Users, caller).Require(AccessCommand.Call, function.AsObject);
             }
 
-            mayExecute = transaction.HasDdl ? default : (transaction.Users, identity.ActorId, function.Id);
+            mayExecute = transaction.HasDdl ? default : (transaction.Users, user, function.Id);
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class ClusterActivity(
     {
         DirectWork work = withDirectWork ? Ask() : new();
         (Dictionary<long, DirectActivity> direct, HashSet<long> waiters) = (BySession(work), [.. work.Waits.Select(wait => wait.Waiter)]);
-        (UserCatalog users, uint actor) = (transaction.Users, identity.ActorId);
+        (UserCatalog users, uint actor) = (transaction.Users, identity.ViewerId);
         return [.. engine.Sessions.All.Select(session => users.SeesActivityOf(actor, session.Login.UserId)
             ? session.Activity.Describe(
                 direct.TryGetValue(session.DirectKey, out DirectActivity own) ? own : null, waiters.Contains(own.LockTicket))

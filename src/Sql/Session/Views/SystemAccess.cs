@@ -45,7 +45,7 @@ internal sealed class SystemAccess(
 
     TimeSpan ISystemAccess.LockTimeout => settings.GetTime("lock_timeout");
 
-    string ISystemAccess.User => rights.Actor.Name;
+    string ISystemAccess.User => (transaction.Users.Find(identity.ViewerId) ?? rights.Actor).Name;
 
     string ISystemAccess.Database => login.Options.Database;
 
@@ -54,14 +54,13 @@ internal sealed class SystemAccess(
         get
         {
             UserCatalog users = transaction.Users;
-            bool showsVerifiers = identity is { ActorId: UserCatalog.Admin, IsRestricted: false };
             return [.. users.Users.Concat(users.Predefined).Select(entry => new RoleEntry(
                 entry.Id, entry.Name, !entry.IsRole && users.MayLogin(entry.Id), entry.Id == UserCatalog.Admin,
                 users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
                 CanCreateDatabase = users.Holds(entry.Id, "create", "universe", 0),
                 CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
-                Verifier = showsVerifiers && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
+                Verifier = identity.ViewerId == UserCatalog.Admin && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
                 BypassesPolicies = entry.Attributes.BypassesPolicies,
                 Inherits = entry.Attributes.Inherits,
                 ConnectionLimit = entry.Attributes.ConnectionLimit,

@@ -78,9 +78,15 @@ internal sealed class MaterializedViewCommands(
         {
             Variables = new VariableBindings(null, [], 0, NameConflict.Error) { Source = sql, IsKeptText = true },
         };
+        using OwnerRights.Scope owner = ownerRights.Assume(CodeOwner.Of(view), transaction.Catalog, isMaintenance: true);
         try
         {
-            using OwnerRights.Scope owner = Assume(view, isShared: ReadsViewOfOther(view, planned));
+            // Only the owner writes the query, but other users can replace their objects that it uses.
+            if (!plans.PlanOf(planned).Bound.HasTextOfUsers)
+            {
+                ownerRights.TrustExpressions();
+            }
+
             return await runner.CollectAsync(planned, []).ConfigureAwait(false);
         }
         catch (DbException error) when (error.Position != 0)
@@ -89,14 +95,4 @@ internal sealed class MaterializedViewCommands(
             throw new DbException(error.SqlState, error.Message, error.Detail, error.Hint, cause: error) { Denial = error.Denial };
         }
     }
-
-    /// <summary>Only the owner writes the query, but the owner of a view that it reads can replace that view.</summary>
-    private bool ReadsViewOfOther(TableDef view, PlannedStatement planned)
-    {
-        using OwnerRights.Scope owner = Assume(view, isShared: true);
-        return plans.PlanOf(planned).Bound.AllAccesses.Any(access => access.Relation is ViewDef read && read.Owner != view.Owner);
-    }
-
-    private OwnerRights.Scope Assume(TableDef view, bool isShared) =>
-        ownerRights.Assume(CodeOwner.Of(view) with { IsShared = isShared }, transaction.Catalog, isMaintenance: true);
 }
