@@ -39,6 +39,9 @@ internal sealed class PlannedStatement(Statement statement, SqlType?[] declared,
     /// <summary>A foreign key runs it (<see cref="KeyStatements"/>): no rights are asked for, and no policy hides a row.</summary>
     public bool IsOfKey { get; init; }
 
+    /// <summary>The statement fills a materialized view.</summary>
+    public bool IsOfView { get; init; }
+
     /// <summary>Null unless it stands in the body of a function.</summary>
     public VariableBindings? Variables { get; init; }
 

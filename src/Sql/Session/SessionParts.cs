@@ -148,7 +148,7 @@ internal sealed class SessionParts
         ChannelCommands channels = NewChannelCommands();
         var tables = new TableCommands(
             core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl, Control, core.Engine.Database);
-        var views = new MaterializedViewCommands(core.Transaction, core.OwnerRights, Plans, Runner, Ddl);
+        var views = new MaterializedViewCommands(core.Transaction, core.OwnerRights, Runner, Ddl);
         var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
         var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
         return new SessionCommands(core.Evaluation)

@@ -148,7 +148,7 @@ internal sealed class SessionSettings
     /// <param name="isLocal">Until the end of the transaction.</param>
     public void Set(string name, string? value, bool isLocal)
     {
-        if (Identity?.Definer is not null && SessionIdentity.Keeps(name))
+        if (Identity?.Code.Definer is not null && SessionIdentity.Keeps(name))
         {
             throw new DbException(SqlStates.InsufficientPrivilege, $"cannot set parameter \"{name}\" within security-definer function");
         }

@@ -54,31 +54,12 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             settings.Set(SessionPath.Setting, path, isLocal: true);
         }
 
-        (identity.Definer, identity.IsRestricted) = (owner.User, owner is { User: UserCatalog.Admin, IsStored: true });
+        identity.Code = new CodeRights(owner.User, IsRestricted: owner is { User: UserCatalog.Admin, IsStored: true });
         return scope;
     }
 
-    /// <summary>Lifts the restriction of the current scope, whose expressions only admin can have written.</summary>
-    public void TrustExpressions() => identity.IsRestricted = false;
-
-    /// <summary>Returns the value of <see cref="SessionIdentity.Definer"/> for a call.</summary>
-    public uint? DefinerOf(StoredFunction function)
-    {
-        if (state.IsUnnamed)
-        {
-            throw new DbException(SqlStates.InternalError, $"DDL called function {function.Name} without naming whose rights it has");
-        }
-
-        if (function.IsSecurityDefiner)
-        {
-            return function.Owner;
-        }
-
-        // A DO block has no owner of its own.
-        bool isUntrusted = state.Loan is { } loan && identity.Definer == loan.Owner.User && function.Id != 0
-            && function.Owner != UserCatalog.Admin && (function.Owner == loan.Caller || loan.Owner.User == UserCatalog.Admin);
-        return !isUntrusted ? identity.Definer : state.Loan!.Caller == UserCatalog.Admin ? function.Owner : state.Loan.Caller;
-    }
+    /// <summary>Returns the rights of a call. A function's body is its owner's text, so it is not restricted.</summary>
+    public CodeRights Of(StoredFunction function) => new(DefinerOf(function));
 
     /// <summary>Throws 42501 while an owner's code runs for another user's DDL.</summary>
     public void RefuseInMaintenance(string action)
@@ -105,16 +86,34 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             : SettingLists.Join(SessionPath.Setting, [.. trusted.Select(schema => schema.Name), "pg_temp"]);
     }
 
+    private uint? DefinerOf(StoredFunction function)
+    {
+        if (state.IsUnnamed)
+        {
+            throw new DbException(SqlStates.InternalError, $"DDL called function {function.Name} without naming whose rights it has");
+        }
+
+        if (function.IsSecurityDefiner)
+        {
+            return function.Owner;
+        }
+
+        // A DO block has no owner of its own.
+        bool isUntrusted = state.Loan is { } loan && identity.Code.Definer == loan.Owner.User && function.Id != 0
+            && function.Owner != UserCatalog.Admin && (function.Owner == loan.Caller || loan.Owner.User == UserCatalog.Admin);
+        return !isUntrusted ? identity.Code.Definer : state.Loan!.Caller == UserCatalog.Admin ? function.Owner : state.Loan.Caller;
+    }
+
     private Scope Enter(State next)
     {
-        var scope = new Scope(this, state, identity.Definer, identity.IsRestricted);
+        var scope = new Scope(this, state, identity.Code);
         state = next;
         return scope;
     }
 
     private void Leave(in Scope scope)
     {
-        (state, identity.Definer, identity.IsRestricted) = (scope.Before, scope.Definer, scope.IsRestricted);
+        (state, identity.Code) = (scope.Before, scope.Code);
         if (scope.Mark is { } mark && mark < settings.Mark)
         {
             settings.RollbackTo(mark);
@@ -122,8 +121,7 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
     }
 
     /// <summary>Restores the identity when it is disposed of. The default value does nothing.</summary>
-    internal readonly record struct Scope(OwnerRights? Rights, State Before, uint? Definer, bool IsRestricted, int? Mark = null)
-        : IDisposable
+    internal readonly record struct Scope(OwnerRights? Rights, State Before, CodeRights Code, int? Mark = null) : IDisposable
     {
         public void Dispose() => Rights?.Leave(this);
     }

@@ -3,6 +3,11 @@ using Picodata.Core;
 
 namespace Picodata.Sql;
 
+/// <summary>The rights with which a stored function or expression runs.</summary>
+/// <param name="Definer">The user whose rights count in place of the session's, such as the owner of a SECURITY DEFINER function.</param>
+/// <param name="IsRestricted">The code is an expression that runs as admin although another user may have written it.</param>
+internal readonly record struct CodeRights(uint? Definer, bool IsRestricted = false);
+
 /// <summary>
 /// For whom a session acts: who has logged in, whom SET SESSION AUTHORIZATION has put in that place, and whose rights SET ROLE has taken.
 /// The two are kept as settings, so that they end with their transaction as others do, and by id, so that a name that was given to somebody else means nothing.
@@ -21,18 +26,15 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
     /// <summary>Who has logged in.</summary>
     public uint LoginId => login;
 
-    /// <summary>The owner of the SECURITY DEFINER function that runs, whose rights count meanwhile; else null.</summary>
-    public uint? Definer
+    /// <summary>The rights of the running code. The default value stands for those of the session.</summary>
+    public CodeRights Code
     {
         get;
-        set => (field, ofIds.IsCurrent) = (value, value == field && ofIds.IsCurrent);
+        set => (field, ofIds.IsCurrent) = (value, value.Definer == field.Definer && ofIds.IsCurrent);
     }
 
-    /// <summary>True while an expression runs as admin although another user may have written it. A stored function ends that.</summary>
-    public bool IsRestricted { get; set; }
-
     /// <summary>The user for whom the system views are filtered.</summary>
-    public uint ViewerId => IsRestricted ? UserCatalog.Public : ActorId;
+    public uint ViewerId => Code.IsRestricted ? UserCatalog.Public : ActorId;
 
     /// <summary>Id of whose rights count, whether or not it was dropped.</summary>
     public uint ActorId
@@ -121,7 +123,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
         ofIds.IsCurrent = true;
         authorized = Id(Authorization) ?? login;
-        uint role = Definer ?? Id(Role) ?? authorized;
+        uint role = Code.Definer ?? Id(Role) ?? authorized;
         if (role != acting)
         {
             (acting, known) = (role, null);
@@ -130,5 +132,5 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
     private uint? Id(string setting) => uint.TryParse(settings.Get(setting), CultureInfo.InvariantCulture, out uint id) ? id : null;
 
-    private static DbException Gone() => new(SqlStates.UndefinedObject, "the session's current role was dropped", hint: "RESET ROLE or RESET SESSION AUTHORIZATION returns to the user who logged in");
+    public static DbException Gone() => new(SqlStates.UndefinedObject, "the session's current role was dropped", hint: "RESET ROLE or RESET SESSION AUTHORIZATION returns to the user who logged in");
 }

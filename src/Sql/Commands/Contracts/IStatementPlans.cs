@@ -7,9 +7,6 @@ namespace Picodata.Sql.Commands;
 /// <summary>Makes plans with the settings and the rights of a session.</summary>
 internal interface IStatementPlans
 {
-    /// <summary>Returns the statement's plan for the present catalog.</summary>
-    CachedPlan PlanOf(PlannedStatement planned);
-
     /// <summary>Makes a new plan, without looking into any cache.</summary>
     CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog);
 }

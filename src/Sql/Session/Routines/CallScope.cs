@@ -15,7 +15,7 @@ internal sealed class CallScope : IDisposable
     private readonly StoredFunction function;
     private readonly CallScope? outer;
     private readonly (Portal? Running, StatementMemory Memory, OpenStatement? Spare, (CachedPlan, ExecutionContext)? Calling) aside;
-    private readonly (bool IsAlone, uint? Definer, bool IsRestricted, int Settings) before;
+    private readonly (bool IsAlone, CodeRights Code, int Settings) before;
     private readonly bool hasSuspended;
     private readonly bool hasBegun;
     private readonly bool sharesView;
@@ -28,7 +28,7 @@ internal sealed class CallScope : IDisposable
         (this.function, this.transaction, this.frame, this.settings, this.variables) = (function, transaction, frame, settings, variables);
         outer = frame.Call;
         aside = (frame.Running, frame.Memory, frame.Spare, frame.Calling);
-        before = (transaction.IsAlone, settings.Identity!.Definer, settings.Identity.IsRestricted, settings.Mark);
+        before = (transaction.IsAlone, settings.Identity!.Code, settings.Mark);
         Thread = outer?.Thread is { IsCurrent: true } same ? same : WaitingThreads.OfThisThread();
         (CachedPlan Plan, ExecutionContext Context)? open = transaction.IsStatementOpen ? frame.Calling : null;
         Writer = open?.Context ?? outer?.Writer;
@@ -74,8 +74,7 @@ internal sealed class CallScope : IDisposable
 
         frame.Memory.End();
         (frame.Running, frame.Memory, frame.Spare, frame.Calling) = aside;
-        (transaction.IsAlone, settings.Identity!.Definer, frame.Call) = (before.IsAlone, before.Definer, outer);
-        settings.Identity.IsRestricted = before.IsRestricted;
+        (transaction.IsAlone, settings.Identity!.Code, frame.Call) = (before.IsAlone, before.Code, outer);
         if (hasSuspended)
         {
             transaction.Resume();

@@ -40,12 +40,11 @@ internal sealed class RoutineHost(
     {
         if (asksRight)
         {
-            rights.CheckExecute(function, settings.Identity!.IsRestricted ? ownerRights.Reader : settings.Identity.ActorId);
+            rights.CheckExecute(function, settings.Identity!.Code.IsRestricted ? ownerRights.Reader : settings.Identity.ActorId);
         }
 
         watch?.Start();
-        return function.Settings.Count == 0 && ownerRights.DefinerOf(function) == settings.Identity!.Definer
-            && !settings.Identity.IsRestricted && !transaction.HasDdl;
+        return function.Settings.Count == 0 && ownerRights.Of(function) == settings.Identity!.Code && !transaction.HasDdl;
     }
 
     public IDisposable Enter(StoredFunction function)
@@ -55,7 +54,7 @@ internal sealed class RoutineHost(
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);
         try
         {
-            (settings.Identity!.Definer, settings.Identity.IsRestricted) = (ownerRights.DefinerOf(function), false);
+            settings.Identity!.Code = ownerRights.Of(function);
             foreach ((string name, string value) in function.Settings)
             {
                 settings.Set(name, value, isLocal: true);

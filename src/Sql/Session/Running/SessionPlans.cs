@@ -93,7 +93,7 @@ internal sealed class SessionPlans(
         var types = new SqlType?[Math.Max(oids.Count, 0)];
         for (int i = 0; i < types.Length; i++)
         {
-            types[i] = oids[i] is 0 or 705 ? null : SqlType.ByOid(oids[i]) ?? transaction.Catalog.Catalog.FindType(oids[i])
+            types[i] = oids[i] is 0 or 705 ? null : transaction.Catalog.Catalog.FindType(oids[i])
                 ?? throw new DbException(
                     SqlStates.UndefinedObject, $"type with OID {oids[i].ToString(CultureInfo.InvariantCulture)} does not exist",
                     position: statement.Position);

@@ -73,6 +73,13 @@ internal sealed class StatementRights(
         }
     }
 
+    /// <summary>
+    /// Sets the rights for one plan of a materialized view's query, inside the scope of <see cref="OwnerRights.Assume"/>.
+    /// Only the owner writes that query, but other users can change their objects in it before each plan is made.
+    /// </summary>
+    public void RestrictFor(CachedPlan plan) =>
+        identity.Code = identity.Code with { IsRestricted = plan.Bound.HasTextOfUsers && identity.ActorId == UserCatalog.Admin };
+
     /// <summary>True when the actor has the privileges that the plan needs on its relations.</summary>
     public bool HasPrivileges(CachedPlan plan)
     {
@@ -99,7 +106,7 @@ internal sealed class StatementRights(
             // The public right on a new function reaches the shared users only with the commit.
             if (!IsPublic(function, transaction.Users) && !(transaction.HasDdl && IsPublic(function, transaction.Catalog.Users)))
             {
-                UserEntry caller = transaction.Users.Find(user) ?? transaction.Users.Find(UserCatalog.Public)!;
+                UserEntry caller = transaction.Users.Find(user) ?? throw SessionIdentity.Gone();
                 new AccessGate(transaction.Users, caller).Require(AccessCommand.Call, function.AsObject);
             }
 

@@ -340,6 +340,11 @@ internal sealed class StatementRunner(
                 rights.Check(plan);
             }
 
+            if (planned.IsOfView)
+            {
+                rights.RestrictFor(plan);
+            }
+
             if (LockTables(current, plan) is { } change)
             {
                 transaction.RollbackStatement();

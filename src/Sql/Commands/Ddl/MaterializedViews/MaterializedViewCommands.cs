@@ -6,7 +6,7 @@ namespace Picodata.Sql.Commands;
 
 /// <summary>Creates and refreshes materialized views. Their queries run with the owner's rights and policies.</summary>
 internal sealed class MaterializedViewCommands(
-    ICommandTransaction transaction, OwnerRights ownerRights, IStatementPlans plans, IStatementRunner runner, DdlRunner ddl)
+    ICommandTransaction transaction, OwnerRights ownerRights, IStatementRunner runner, DdlRunner ddl)
 {
     public async ValueTask<string> CreateAsync(CreateTableStatement create)
     {
@@ -77,16 +77,11 @@ internal sealed class MaterializedViewCommands(
         var planned = new PlannedStatement(SqlParser.ParseStatement(sql) with { NewTable = view.Oid }, [], null)
         {
             Variables = new VariableBindings(null, [], 0, NameConflict.Error) { Source = sql, IsKeptText = true },
+            IsOfView = true,
         };
         using OwnerRights.Scope owner = ownerRights.Assume(CodeOwner.Of(view), transaction.Catalog, isMaintenance: true);
         try
         {
-            // Only the owner writes the query, but other users can replace their objects that it uses.
-            if (!plans.PlanOf(planned).Bound.HasTextOfUsers)
-            {
-                ownerRights.TrustExpressions();
-            }
-
             return await runner.CollectAsync(planned, []).ConfigureAwait(false);
         }
         catch (DbException error) when (error.Position != 0)
