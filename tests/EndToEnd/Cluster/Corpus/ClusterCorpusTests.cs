@@ -57,16 +57,17 @@ public sealed class ClusterCorpusTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckAsync(kind, tables: 3, direct: 2, async (cluster, spreading) =>
-    {
-        using var sessions = new ScriptSessions(cluster, spreading);
-        return await UserScript.DifferencesAsync("row-security", async (user, sql) =>
-        {
-            WireAnswer answer = await sessions.AskAsync(user, user, sql);
-            sessions.Close(user);
-            return answer.SqlState is { } state ? $"! {state}" : string.Join(' ', answer.Rows.Select(row => $"({string.Join(',', row)})"));
-        });
-    });
+    public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckUserScriptAsync(kind, "row-security");
+
+    /// <summary>The script's statements use rows of the home, so they are direct only in a placed database.</summary>
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public Task Stored_code_runs_as_the_right_user(InstanceKind kind) =>
+        CheckUserScriptAsync(kind, "code-owners", direct: kind == InstanceKind.PlacedPrimary ? 2 : 0);
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public Task Privileges_are_as_fine_as_those_of_PostgreSQL(InstanceKind kind) => CheckUserScriptAsync(kind, "privileges");
 
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -104,6 +105,19 @@ public sealed class ClusterCorpusTests
         return string.Concat(Regex.Matches(output, @"^(\S+\.sql):\d+: .*?(?=^\S+\.sql:\d+: |^ *\d+ (accepted,|statements:))", RegexOptions.Multiline | RegexOptions.Singleline)
             .Where(difference => !CorpusLimits.MayDiffer(difference.Groups[1].Value, difference.Value)).Select(difference => difference.Value));
     });
+
+    private static Task CheckUserScriptAsync(InstanceKind kind, string script, int direct = 2) =>
+        CheckAsync(kind, tables: 3, direct, async (cluster, spreading) =>
+        {
+            using var sessions = new ScriptSessions(cluster, spreading);
+            return await UserScript.DifferencesAsync(script, async (user, sql) =>
+            {
+                WireAnswer answer = await sessions.AskAsync(user, user, sql);
+                sessions.Close(user);
+                IEnumerable<string> rows = answer.Rows.Select(row => $"({string.Join(',', row)})");
+                return answer.SqlState is { } state ? $"! {state}" : string.Join(' ', rows);
+            });
+        });
 
     /// <param name="tables">So many at least were spread.</param>
     /// <param name="direct">The least number of direct statements. It is low, because a busy machine may lose a lease.</param>

@@ -30,6 +30,17 @@ GRANT SELECT ON letter TO stranger;
 CREATE TABLE wage (id int PRIMARY KEY, gone int, name text, amount int) DISTRIBUTED BY (id) :placed;
 INSERT INTO wage SELECT g, g, 'n' || g, g FROM generate_series(1, 10) AS x(g);
 GRANT SELECT (id, name), UPDATE (name) ON wage TO stranger;
+-- foreign key actions run as the owner of the referencing table, and admin's stored expressions are restricted
+CREATE SEQUENCE guarded;
+CREATE TABLE office (name text PRIMARY KEY) DISTRIBUTED BY (name) :placed;
+INSERT INTO office VALUES ('admin'), ('keeper'), ('north'), ('south');
+GRANT SELECT, DELETE ON office TO stranger;
+CREATE TABLE desk (id int PRIMARY KEY, office text DEFAULT current_user REFERENCES office ON DELETE SET DEFAULT) DISTRIBUTED BY (id) :placed;
+INSERT INTO desk VALUES (1, 'north');
+ALTER TABLE desk OWNER TO keeper;
+CREATE TABLE safe (id int PRIMARY KEY, office text REFERENCES office ON DELETE SET NULL) DISTRIBUTED BY (id) :placed;
+INSERT INTO safe VALUES (1, 'south');
+ALTER TABLE safe ADD CONSTRAINT planted CHECK (setval('rights.guarded', 666) > 0) NOT VALID;
 
 --- change
 CREATE POLICY public_only ON letter AS RESTRICTIVE USING (NOT secret);
@@ -39,9 +50,13 @@ ALTER TABLE wage DROP COLUMN gone;
 ALTER DEFAULT PRIVILEGES IN SCHEMA rights GRANT SELECT ON TABLES TO stranger;
 
 --- use
+SELECT last_value FROM guarded => 1
 CREATE TABLE fresh (id int PRIMARY KEY)
 SELECT has_table_privilege('stranger', 'fresh', 'SELECT') => t
+ALTER TABLE safe VALIDATE CONSTRAINT planted => 42501
 SET ROLE stranger
+DELETE FROM office WHERE name = 'south' => 42501
+DELETE FROM office WHERE name = 'north'
 SELECT count(*) FROM letter => 42501
 SELECT count(*) FROM notice => 42501
 UPDATE wage SET name = 'new' WHERE id = 3
@@ -49,6 +64,7 @@ SELECT name FROM wage WHERE id = 3 => new
 SELECT amount FROM wage => 42501
 UPDATE wage SET amount = 0 => 42501
 SET ROLE keeper
+SELECT office FROM desk => keeper
 SELECT count(*) FROM letter => 9
 SET ROLE clerk
 INSERT INTO letter VALUES (100, 'keeper') => 42501
