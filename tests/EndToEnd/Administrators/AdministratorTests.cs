@@ -19,4 +19,36 @@ public sealed class AdministratorTests
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.True(trials.Failures.Count == 0, trials.Summary);
     }
+
+    [Theory]
+    [Trait("speed", "long")]
+    [InlineData(0, "run alone", false)]
+    [InlineData(1, "join it", true)]
+    public async Task Rows_restored_beside_a_living_cluster_are_refused_with_remedies_that_work(int choice, string remedy, bool joins)
+    {
+        await using var machines = new ProcessMachines(replicationFactor: 3);
+        var who = new Administrator(machines, new Choosing(choice));
+        foreach (string directory in (string[])["i1", "i2", "i3"])
+        {
+            await who.StartAsync(directory);
+        }
+
+        await who.WriteAsync("i1", 5);
+        foreach (Step step in (Step[])[new BackUp("i1"), new End("i3", IsKill: false), new Restore("i3", ArchiveChoice.None)])
+        {
+            Assert.True(await who.DoAsync(step));
+        }
+
+        await who.FinishAsync();
+
+        Assert.Contains($"restored beside a cluster: {remedy}", who.Refusals);
+        Assert.True(who.Serves("i3"), string.Join('\n', who.Diary));
+        Assert.Equal(joins, (await machines.ReadAsync("i1"))!.Cluster == (await machines.ReadAsync("i3"))!.Cluster);
+    }
+
+    /// <summary>Takes the same one of the offered remedies each time.</summary>
+    private sealed class Choosing(int choice) : Random
+    {
+        public override int Next(int maxValue) => Math.Min(choice, maxValue - 1);
+    }
 }

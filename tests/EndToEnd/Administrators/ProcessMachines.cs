@@ -25,14 +25,10 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
     /// <summary>Lines of their logs when they were started last.</summary>
     private readonly Dictionary<string, int> read = [];
 
-    public async Task<Answer> RunAsync(string directory, params string[] orders)
-    {
-        InstanceProcess instance = Of(directory);
-        instance.Reconfigure([.. orders.Contains("--peer") ? [] : Arguments(directory), "--backup-dir", place.Sub("backup"), "--archive-dir", place.Sub("archive"), .. orders]);
-        read[directory] = instance.LogLines().Count;
-        instance.Launch();
-        return await UntilServingAsync(directory, StartPatience);
-    }
+    public Task<Answer> RunAsync(string directory, params string[] orders) =>
+        LaunchAsync(directory, [.. orders.Contains("--peer") ? [] : Arguments(directory), .. orders]);
+
+    public Task<Answer> RunAloneAsync(string directory) => LaunchAsync(directory, []);
 
     public Task<Answer> LookAsync(string directory) => UntilServingAsync(directory, waiting.Contains(directory) ? TimeSpan.Zero : LookPatience);
 
@@ -104,7 +100,7 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
     {
         string[] logs = archive == ArchiveChoice.None ? [] : ["--archive", Directory.CreateDirectory(place.Sub(archive == ArchiveChoice.Mounted ? "archive" : "unmounted")).FullName];
         (int exitCode, string output, string errors) = await Peer.RunAsync(
-            InstanceProcess.Program, ["restore", "--first", "--path", Path.Combine(place.Sub("backup"), backup), "--instance-dir", place.Sub(directory), .. logs, .. orders]);
+            InstanceProcess.Program, ["restore", "--path", Path.Combine(place.Sub("backup"), backup), "--instance-dir", place.Sub(directory), .. logs, .. orders]);
         return new Answer(exitCode == 0 || (exitCode == 3 && orders.Contains("--incomplete")) ? Outcome.Done : Outcome.Refused, output + errors);
     }
 
@@ -244,6 +240,15 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
         directory == "i1" ? ["--init-replication-factor", $"{replicationFactor}"]
         : directory.StartsWith('i') ? ["--peer", Of("i1").IprotoAddress]
         : [];
+
+    private Task<Answer> LaunchAsync(string directory, string[] options)
+    {
+        InstanceProcess instance = Of(directory);
+        instance.Reconfigure(["--backup-dir", place.Sub("backup"), "--archive-dir", place.Sub("archive"), .. options]);
+        read[directory] = instance.LogLines().Count;
+        instance.Launch();
+        return UntilServingAsync(directory, StartPatience);
+    }
 
     private async Task<Answer> UntilServingAsync(string directory, TimeSpan patience)
     {

@@ -43,8 +43,23 @@ public sealed record Restore(string Directory, ArchiveChoice Archive) : Step
     public override async Task DoAsync(Administrator who)
     {
         MadeBackup backup = who.Expected.Backup!;
-        var orders = new List<string>();
-        while (await who.Machines.RestoreAsync(backup.Name, Directory, Archive, orders) is { Outcome: Outcome.Refused } refusal)
+        List<string> orders = await RunAsync(who, "--first");
+        bool isWhole = !orders.Contains("--incomplete");
+        if (isWhole && Archive == ArchiveChoice.NotMounted)
+        {
+            throw new Complaint("a restore without its archive has passed for whole");
+        }
+
+        Rows newest = who.Expected.Archived(backup.Cluster);
+        who.Made(Directory, Archive != ArchiveChoice.Mounted ? backup.Rows : isWhole ? newest : newest with { Sure = backup.Rows.Sure });
+    }
+
+    /// <summary>Runs the command, and follows its refusals until it succeeds. Returns the options that it had then.</summary>
+    public async Task<List<string>> RunAsync(Administrator who, params string[] first)
+    {
+        List<string> orders = [.. first];
+        string backup = who.Expected.Backup!.Name;
+        while (await who.Machines.RestoreAsync(backup, Directory, Archive, orders) is { Outcome: Outcome.Refused } refusal)
         {
             who.Note($"  the restore is refused: {refusal.Text}");
             if (refusal.Text.Contains("before-restore holds the files from before the last restore: remove it", StringComparison.Ordinal))
@@ -60,13 +75,6 @@ public sealed record Restore(string Directory, ArchiveChoice Archive) : Step
             orders.Add(order);
         }
 
-        bool isWhole = !orders.Contains("--incomplete");
-        if (isWhole && Archive == ArchiveChoice.NotMounted)
-        {
-            throw new Complaint("a restore without its archive has passed for whole");
-        }
-
-        Rows newest = who.Expected.Archived(backup.Cluster);
-        who.Made(Directory, Archive != ArchiveChoice.Mounted ? backup.Rows : isWhole ? newest : newest with { Sure = backup.Rows.Sure });
+        return orders;
     }
 }

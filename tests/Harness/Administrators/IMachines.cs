@@ -10,6 +10,9 @@ public interface IMachines : IAsyncDisposable
     /// <param name="orders">Further words of the command.</param>
     Task<Answer> RunAsync(string directory, params string[] orders);
 
+    /// <summary>As <see cref="RunAsync"/>, but without the peers that the directory's machine is configured with.</summary>
+    Task<Answer> RunAloneAsync(string directory);
+
     /// <summary>What a running instance does now: one that has waited may serve, or have ended.</summary>
     Task<Answer> LookAsync(string directory);
 
@@ -52,7 +55,7 @@ public interface IMachines : IAsyncDisposable
     /// <summary>BACKUP through an instance that serves; the text of its success is the backup's name. All clusters share one folder of backups, and one archive.</summary>
     Task<Answer> BackUpAsync(string directory);
 
-    /// <summary><c>picodata restore --first</c>; with an archive, of the newest moment.</summary>
+    /// <summary><c>picodata restore</c>; with an archive, of the newest moment.</summary>
     /// <param name="orders">Further words of the command.</param>
     Task<Answer> RestoreAsync(string backup, string directory, ArchiveChoice archive, IReadOnlyList<string> orders);
 

@@ -60,6 +60,15 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
             await who.EndAsync(other, isKill: false);
             return await who.Machines.RunAsync(directory);
         }),
+        new("restored beside a cluster: run alone", "to start a separate one, run without --peer", false,
+            async (who, directory, _) => await who.Machines.RunAloneAsync(directory)),
+        new("restored beside a cluster: join it", "to join that cluster, restore here with --join --replace", false,
+            async (who, directory, _) =>
+            {
+                await new Restore(directory, ArchiveChoice.None).RunAsync(who, "--join", "--replace");
+                who.Made(directory, Rows.None);
+                return await who.Machines.RunAsync(directory);
+            }),
         new("a copy has left another address: --new-address", "start it once with --new-address", false, (who, directory, _) => AgainAsync(who, directory, "--new-address")),
         new("not in sync, or rows elsewhere: --rescue=CLUSTER", "--rescue=([0-9a-f-]{36})", false, async (who, directory, said) =>
         {

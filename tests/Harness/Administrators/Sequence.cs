@@ -1,7 +1,8 @@
 namespace Picodata.Harness.Administrators;
 
 /// <summary>
-/// A random sequence of steps over a cluster of one to five instances: the same seed gives the same one on the same machines. Steps are drawn one after the other, from what makes sense then.
+/// A random sequence of steps over a cluster of one to five instances. Each step is drawn from those that make sense then.
+/// On modelled disks a seed always gives the same sequence. With real processes, the duration of a copy can change later choices.
 /// </summary>
 public sealed class Sequence
 {

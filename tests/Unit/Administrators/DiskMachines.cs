@@ -50,6 +50,8 @@ internal sealed class DiskMachines(Sequence sequence) : IMachines
         return await LookAsync(directory);
     }
 
+    public Task<Answer> RunAloneAsync(string directory) => RunAsync(directory, "--peer", AddressOf(directory));
+
     public Task<Answer> LookAsync(string directory) => Task.FromResult(
         !running.TryGetValue(directory, out DiskInstance? instance) ? new Answer(Outcome.Refused, ended[directory])
         : HasRows(instance) ? new Answer(Outcome.Done) : new Answer(Outcome.Waits, instance.Reason));
