@@ -22,7 +22,7 @@ public static class UnusedClauses
         [UnusedClause.Freeze] = "FREEZE has no effect here",
         [UnusedClause.NoInherit] = "NO INHERIT has no effect here: partitions get all checks, and INHERITS is not supported",
         [UnusedClause.NotValid] = "NOT VALID has no effect here: existing rows are checked",
-        [UnusedClause.Reindex] = "REINDEX has no effect here: indexes are rebuilt at every start",
+        [UnusedClause.Reindex] = "REINDEX of a plain index has no effect here: it is rebuilt at every start",
         [UnusedClause.ReplicaIdentity] = "REPLICA IDENTITY has no effect here: replicas have the whole log",
         [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: schema changes are limited, like other statements, by sql_statement_timeout",
         [UnusedClause.Storage] = "storage parameters have no effect here: tables are in memory",
