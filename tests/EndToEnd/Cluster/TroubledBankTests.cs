@@ -9,7 +9,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>
 /// Tables on three replicasets of two instances each, in networks of their own: instances are killed, paused and cut off, and buckets move, while clients transfer money and count it, and one makes backups. Sums never change, nothing
 /// acknowledged is lost, and each backup restores to a state that there was, with everything that was acknowledged before it began.
-/// TPC-C and schema changes run beside them. No lock is left at the end.
+/// TPC-C, blocks with cursors and schema changes run beside them. No lock is left at the end.
 /// <c>PICODATA_SECONDS</c> says for how long, <c>PICODATA_SEED</c> which troubles.
 /// </summary>
 public sealed class TroubledBankTests : IDisposable
@@ -45,6 +45,7 @@ public sealed class TroubledBankTests : IDisposable
             await using TpccClients tpcc = await TpccClients.StartAsync(() => [.. cluster.Running]);
             await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Running], writers: 6, accounts: 500);
             await using ChainClients chain = await ChainClients.StartAsync(() => [.. cluster.Running]);
+            await using CursorClients cursors = await CursorClients.StartAsync(() => [.. cluster.Running]);
             await cluster.UntilAsync("owners commit blocks", async () => await blocks.AddAsync() > 0, TimeSpan.FromMinutes(3));
             await using var migrations = new BankMigrations(() => [.. cluster.Running]);
             (double blocksBefore, int sumsBefore) = (await blocks.AddAsync(), bank.Sums);
@@ -58,7 +59,7 @@ public sealed class TroubledBankTests : IDisposable
                 await Task.Delay(chance.Next(2000));
                 string trouble = await TroubleAsync(cluster, network, chance);
                 troubles[trouble] = troubles.GetValueOrDefault(trouble) + 1;
-                await Task.WhenAll(bank.GoOnAsync(20), tpcc.GoOnAsync(4));
+                await Task.WhenAll(bank.GoOnAsync(20), tpcc.GoOnAsync(4), cursors.GoOnAsync(4));
                 await blocks.AddAsync();
             }
 
@@ -67,6 +68,7 @@ public sealed class TroubledBankTests : IDisposable
             await chain.StopAsync();
             Report(await migrations.CloseAsync());
             Report(await tpcc.CloseAsync(cluster["i6"]));
+            Report(await cursors.CloseAsync(cluster["i5"]));
             Report(await bank.CloseAsync(cluster["i4"]));
             await ChainClients.CheckAsync(cluster["i2"], chain.Length);
             await CheckNoLockIsLeftAsync(cluster);
@@ -94,7 +96,7 @@ public sealed class TroubledBankTests : IDisposable
         await cluster.UntilAsync(
             "no part is in doubt, and no table is locked",
             async () => await cluster.AskAsync("SELECT (SELECT count(*) FROM _pico_in_doubt) + (SELECT count(*) FROM pg_locks)") is 0L);
-        const string Tables = "account ledger chain warehouse district customer history orders new_order order_line stock";
+        const string Tables = "account ledger chain counter warehouse district customer history orders new_order order_line stock";
         foreach (string table in Tables.Split(' '))
         {
             await cluster["i1"].ScalarAsync($"SELECT count(*) FROM (SELECT FROM {table} FOR UPDATE NOWAIT) locked");
@@ -171,6 +173,7 @@ public sealed class TroubledBankTests : IDisposable
             await bank.CheckAsync(restored, made.Transfers);
             await ChainClients.CheckAsync(restored, made.Chain);
             await TpccClients.CheckAsync(restored);
+            await CursorClients.CheckAsync(restored);
         }
 
         Directory.Delete(place, recursive: true);

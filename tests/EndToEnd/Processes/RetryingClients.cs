@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Npgsql;
 using Picodata.Peers;
 using Xunit.Sdk;
@@ -28,11 +29,27 @@ internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string 
     private bool GoesOn => !over.IsCancellationRequested && wrong is null;
 
     /// <summary>Starts a client, with a seeded source of chance.</summary>
-    public void Add(Func<NpgsqlConnection, Random, Task> step)
+    public void Add(Func<NpgsqlConnection, Random, Task> step) => Start(async (instance, chance) =>
     {
-        var chance = new Random(clients.Count);
-        clients.Add(Task.Run(() => RepeatAsync(step, chance)));
-    }
+        await using var connection = new NpgsqlConnection($"{instance.ConnectionString};Timeout=5;Command Timeout=20;{options}");
+        await connection.OpenAsync(over.Token);
+        while (GoesOn)
+        {
+            await step(connection, chance);
+        }
+    });
+
+    /// <summary>Starts a client that writes its own messages.</summary>
+    public void AddRaw(string user, string password, Func<RawClient, Random, Task> step) => Start(async (instance, chance) =>
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using RawClient client = await RawClient.ConnectAsync(instance, limit.Token);
+        await client.LogInAsync(user, password, limit.Token);
+        while (GoesOn)
+        {
+            await step(client, chance);
+        }
+    });
 
     /// <summary>Waits for a condition. Throws at once when a client has got a wrong answer.</summary>
     public Task UntilAsync(Func<bool> isDone, string what) => Poll.UntilAsync(
@@ -69,19 +86,19 @@ internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string 
         }
     }
 
-    private async Task RepeatAsync(Func<NpgsqlConnection, Random, Task> step, Random chance)
+    private void Start(Func<InstanceProcess, Random, Task> session)
+    {
+        var chance = new Random(clients.Count);
+        clients.Add(Task.Run(() => RepeatAsync(session, chance)));
+    }
+
+    private async Task RepeatAsync(Func<InstanceProcess, Random, Task> session, Random chance)
     {
         while (GoesOn)
         {
             try
             {
-                string target = chance.GetItems(instances(), 1)[0].ConnectionString;
-                await using var connection = new NpgsqlConnection($"{target};Timeout=5;Command Timeout=20;{options}");
-                await connection.OpenAsync(over.Token);
-                while (GoesOn)
-                {
-                    await step(connection, chance);
-                }
+                await session(chance.GetItems(instances(), 1)[0], chance);
             }
             catch (OperationCanceledException) when (over.IsCancellationRequested)
             {
@@ -91,8 +108,8 @@ internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string 
             {
                 wrong ??= answer;
             }
-            catch (Exception broken) when (
-                broken is NpgsqlException or TimeoutException or OperationCanceledException or InvalidOperationException or IOException)
+            catch (Exception broken) when (broken is NpgsqlException or TimeoutException or OperationCanceledException
+                or InvalidOperationException or IOException or SocketException)
             {
                 failures.AddOrUpdate(KindOf(broken), 1, static (_, times) => times + 1);
                 await Task.Delay(5);
