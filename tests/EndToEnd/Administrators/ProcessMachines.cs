@@ -100,7 +100,8 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
     {
         string[] logs = archive == ArchiveChoice.None ? [] : ["--archive", Directory.CreateDirectory(place.Sub(archive == ArchiveChoice.Mounted ? "archive" : "unmounted")).FullName];
         (int exitCode, string output, string errors) = await Peer.RunAsync(
-            InstanceProcess.Program, ["restore", "--path", Path.Combine(place.Sub("backup"), backup), "--instance-dir", place.Sub(directory), .. logs, .. orders]);
+            InstanceProcess.Program,
+            ["restore", "--path", Path.Combine(place.Sub("backup"), backup), "--instance-dir", place.Sub(directory), .. logs, .. orders]);
         return new Answer(exitCode == 0 || (exitCode == 3 && orders.Contains("--incomplete")) ? Outcome.Done : Outcome.Refused, output + errors);
     }
 

@@ -132,5 +132,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
     private uint? Id(string setting) => uint.TryParse(settings.Get(setting), CultureInfo.InvariantCulture, out uint id) ? id : null;
 
-    public static DbException Gone() => new(SqlStates.UndefinedObject, "the session's current role was dropped", hint: "RESET ROLE or RESET SESSION AUTHORIZATION returns to the user who logged in");
+    public static DbException Gone() => new(
+        SqlStates.UndefinedObject, "the session's current role was dropped",
+        hint: "RESET ROLE or RESET SESSION AUTHORIZATION returns to the user who logged in");
 }

@@ -37,6 +37,21 @@ internal sealed class StatementRights(
 
     public static bool IsOpenToAdministrators(Relation relation) => relation.Name is "_pico_replicaset" or "_pico_tier";
 
+    /// <summary>Decides the rights for one run of a statement. After a wait, the statement may have another plan.</summary>
+    public void Admit(PlannedStatement planned, CachedPlan plan)
+    {
+        if (!planned.IsOfKey)
+        {
+            Check(plan);
+        }
+
+        // Only the owner writes a view's query, but other users can change their objects in it. OwnerRights restores the value.
+        if (planned.IsOfView)
+        {
+            identity.Code = identity.Code with { IsRestricted = plan.Bound.HasTextOfUsers && identity.ActorId == UserCatalog.Admin };
+        }
+    }
+
     public void Check(CachedPlan plan)
     {
         IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
@@ -72,13 +87,6 @@ internal sealed class StatementRights(
             RequirePrivileges(actor, access, plan.Bound);
         }
     }
-
-    /// <summary>
-    /// Sets the rights for one plan of a materialized view's query, inside the scope of <see cref="OwnerRights.Assume"/>.
-    /// Only the owner writes that query, but other users can change their objects in it before each plan is made.
-    /// </summary>
-    public void RestrictFor(CachedPlan plan) =>
-        identity.Code = identity.Code with { IsRestricted = plan.Bound.HasTextOfUsers && identity.ActorId == UserCatalog.Admin };
 
     /// <summary>True when the actor has the privileges that the plan needs on its relations.</summary>
     public bool HasPrivileges(CachedPlan plan)

@@ -335,16 +335,7 @@ internal sealed class StatementRunner(
                 await threads.Reach;
             }
 
-            if (!planned.IsOfKey)
-            {
-                rights.Check(plan);
-            }
-
-            if (planned.IsOfView)
-            {
-                rights.RestrictFor(plan);
-            }
-
+            rights.Admit(planned, plan);
             if (LockTables(current, plan) is { } change)
             {
                 transaction.RollbackStatement();

@@ -35,7 +35,8 @@ CREATE SEQUENCE guarded;
 CREATE TABLE office (name text PRIMARY KEY) DISTRIBUTED BY (name) :placed;
 INSERT INTO office VALUES ('admin'), ('keeper'), ('north'), ('south');
 GRANT SELECT, DELETE ON office TO stranger;
-CREATE TABLE desk (id int PRIMARY KEY, office text DEFAULT current_user REFERENCES office ON DELETE SET DEFAULT) DISTRIBUTED BY (id) :placed;
+CREATE TABLE desk (id int PRIMARY KEY, office text DEFAULT current_user REFERENCES office ON DELETE SET DEFAULT)
+    DISTRIBUTED BY (id) :placed;
 INSERT INTO desk VALUES (1, 'north');
 ALTER TABLE desk OWNER TO keeper;
 CREATE TABLE safe (id int PRIMARY KEY, office text REFERENCES office ON DELETE SET NULL) DISTRIBUTED BY (id) :placed;
