@@ -44,8 +44,8 @@ public interface ISessionFacts
     /// <summary>Address and port of client and server, null on local sockets.</summary>
     string? RemoteAddress { get; }
 
-    /// <summary>True while an expression runs as admin although another user may have written it.</summary>
-    bool IsRestricted { get; }
+    /// <summary>The object whose expression runs as admin although another user may have written it; null for all other code.</summary>
+    string? RestrictedObject { get; }
 }
 
 /// <summary>

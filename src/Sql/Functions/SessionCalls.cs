@@ -33,11 +33,11 @@ internal static class SessionCalls
     /// <summary>Throws 42501 while such an expression runs.</summary>
     public static void Admit(string function, EvaluationContext context)
     {
-        if (context.Session is { IsRestricted: true })
+        if (context.Session?.RestrictedObject is { } name)
         {
             throw new DbException(
                 SqlStates.InsufficientPrivilege, $"cannot call {function}() with admin's privileges within security-restricted operation",
-                "The call runs together with stored expressions that other users may have changed.",
+                $"The call runs for \"{name}\", whose stored expressions other users may have changed.",
                 "If the call is intended, move it into a VOLATILE function that admin owns.");
         }
     }

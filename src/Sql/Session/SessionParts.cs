@@ -21,7 +21,7 @@ internal sealed class SessionParts
         var threads = new StatementThreads(core.Engine, core.Transaction, core.Evaluation, core.Frame, core.Work.Thread);
         Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
         Portals = new Portals(core.Transaction, core.Frame, core.Counts, core.Share);
-        Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
+        Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.OwnerRights, core.Work);
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits, core.Direct);
         Plans = new SessionPlans(
             core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread, core.Notices);

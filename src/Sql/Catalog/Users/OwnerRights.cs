@@ -6,12 +6,12 @@ namespace Picodata.Sql;
 /// <summary>The user whose rights stored expressions run with, and the schema of the object that stores them.</summary>
 internal readonly record struct CodeOwner(uint User, uint Schema)
 {
-    /// <summary>False for expressions that the running statement contains. Another user may have stored the others.</summary>
-    public bool IsStored { get; private init; }
+    /// <summary>The object that stores the expressions, which another user may have written. Null for the running statement's.</summary>
+    public string? ObjectName { get; private init; }
 
-    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { IsStored = true };
+    public static CodeOwner Of(Relation relation) => new(relation.Owner, relation.SchemaOid) { ObjectName = relation.Name };
 
-    public static CodeOwner Of(DomainType domain) => new(domain.Row.Owner, domain.Row.SchemaOid) { IsStored = true };
+    public static CodeOwner Of(DomainType domain) => new(domain.Row.Owner, domain.Row.SchemaOid) { ObjectName = domain.Row.Name };
 }
 
 /// <summary>
@@ -43,7 +43,7 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
     {
         uint caller = identity.ActorId;
         bool isOwn = caller == owner.User;
-        if (isOwn && !(caller == UserCatalog.Admin && isMaintenance && owner.IsStored))
+        if (isOwn && !(caller == UserCatalog.Admin && isMaintenance && owner.ObjectName is not null))
         {
             return Enter(state with { IsUnnamed = false });
         }
@@ -54,9 +54,16 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             settings.Set(SessionPath.Setting, path, isLocal: true);
         }
 
-        identity.Code = new CodeRights(owner.User, IsRestricted: owner is { User: UserCatalog.Admin, IsStored: true });
+        identity.Code = new CodeRights(owner.User, RestrictedObjectOf(owner.User));
         return scope;
     }
+
+    /// <summary>
+    /// Decides the restriction for one plan of a refresh, inside <see cref="Assume"/>. Only the owner writes a view's query, but other
+    /// users can change their objects in it.
+    /// </summary>
+    public void AdmitRefresh(bool hasTextOfUsers) =>
+        identity.Code = identity.Code with { RestrictedObject = hasTextOfUsers ? RestrictedObjectOf(identity.ActorId) : null };
 
     /// <summary>Returns the rights of a call. A function's body is its owner's text, so it is not restricted.</summary>
     public CodeRights Of(StoredFunction function) => new(DefinerOf(function));
@@ -85,6 +92,8 @@ internal sealed class OwnerRights(SessionIdentity identity, SessionSettings sett
             ? null
             : SettingLists.Join(SessionPath.Setting, [.. trusted.Select(schema => schema.Name), "pg_temp"]);
     }
+
+    private string? RestrictedObjectOf(uint runner) => runner == UserCatalog.Admin ? Current?.ObjectName : null;
 
     private uint? DefinerOf(StoredFunction function)
     {

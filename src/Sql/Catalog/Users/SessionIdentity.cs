@@ -5,8 +5,11 @@ namespace Picodata.Sql;
 
 /// <summary>The rights with which a stored function or expression runs.</summary>
 /// <param name="Definer">The user whose rights count in place of the session's, such as the owner of a SECURITY DEFINER function.</param>
-/// <param name="IsRestricted">The code is an expression that runs as admin although another user may have written it.</param>
-internal readonly record struct CodeRights(uint? Definer, bool IsRestricted = false);
+/// <param name="RestrictedObject">The object whose expression runs as admin although another user may have written it.</param>
+internal readonly record struct CodeRights(uint? Definer, string? RestrictedObject = null)
+{
+    public bool IsRestricted => RestrictedObject is not null;
+}
 
 /// <summary>
 /// For whom a session acts: who has logged in, whom SET SESSION AUTHORIZATION has put in that place, and whose rights SET ROLE has taken.

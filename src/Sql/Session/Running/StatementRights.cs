@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// <summary>Checks what the user of a session may do. It asks for each statement, because users and rights change at any time.</summary>
 internal sealed class StatementRights(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, SessionIdentity identity,
-    SessionWork work) : IStatementRights
+    OwnerRights ownerRights, SessionWork work) : IStatementRights
 {
     private RowPolicies? reader;
 
@@ -45,10 +45,9 @@ internal sealed class StatementRights(
             Check(plan);
         }
 
-        // Only the owner writes a view's query, but other users can change their objects in it. OwnerRights restores the value.
         if (planned.IsOfView)
         {
-            identity.Code = identity.Code with { IsRestricted = plan.Bound.HasTextOfUsers && identity.ActorId == UserCatalog.Admin };
+            ownerRights.AdmitRefresh(plan.Bound.HasTextOfUsers);
         }
     }
 

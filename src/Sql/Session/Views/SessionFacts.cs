@@ -13,7 +13,7 @@ internal sealed class SessionFacts(
 
     public string SessionUser => identity.Authorized.Name;
 
-    public bool IsRestricted => identity.Code.IsRestricted;
+    public string? RestrictedObject => identity.Code.RestrictedObject;
 
     public string Database => login.Options.Database;
 

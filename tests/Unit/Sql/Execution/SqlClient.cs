@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Types;
@@ -55,6 +56,10 @@ internal sealed class SqlServer : IAsyncDisposable
         await using SqlClient client = Connect();
         return await client.RunAsync(sql);
     }
+
+    /// <summary>Waits until a client's statement waits for a lock.</summary>
+    public Task UntilBlockedAsync(SqlClient client) =>
+        Poll.UntilAsync(async () => await RunAsync($"select cardinality(pg_blocking_pids({client.ProcessId}))") != "(0)");
 
     public async ValueTask DisposeAsync()
     {

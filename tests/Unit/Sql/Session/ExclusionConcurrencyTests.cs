@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
-using Picodata.Peers;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
@@ -80,7 +79,7 @@ public sealed class ExclusionConcurrencyTests
         await using SqlClient one = server.Connect(), two = server.Connect();
         await one.RunAsync($"begin; {first}");
         Task<string?> second = two.TryAsync($"begin isolation level repeatable read; {Book}(1, '{range}')", SqlStates.ExclusionViolation);
-        await UntilBlockedAsync(server, two);
+        await server.UntilBlockedAsync(two);
         await one.RunAsync(end);
         Assert.Equal(conflicts, await second is null);
     }
@@ -108,7 +107,7 @@ public sealed class ExclusionConcurrencyTests
         await using SqlClient one = server.Connect(), two = server.Connect();
         await one.RunAsync("begin; insert into t values (1.0, '1 day', '[1,2]')");
         Task<string?> second = two.TryAsync("insert into t values (1.000, '24 hours', '[2.0,3]')", SqlStates.ExclusionViolation);
-        await UntilBlockedAsync(server, two);
+        await server.UntilBlockedAsync(two);
         await one.RunAsync("commit");
         Assert.Null(await second);
     }
@@ -136,7 +135,7 @@ public sealed class ExclusionConcurrencyTests
         await using SqlClient one = server.Connect(), two = server.Connect();
         await one.RunAsync("begin; alter table t add exclude using gist (r with &&)");
         Task<string?> second = two.TryAsync("insert into t values ('[5,6)')", SqlStates.ExclusionViolation);
-        await UntilBlockedAsync(server, two);
+        await server.UntilBlockedAsync(two);
         await one.RunAsync("commit");
         Assert.Null(await second);
     }
@@ -149,7 +148,7 @@ public sealed class ExclusionConcurrencyTests
         await using SqlClient one = server.Connect(), two = server.Connect();
         await one.RunAsync("begin; insert into t values ('[5,6)')");
         Task<string?> second = two.TryAsync("alter table t add exclude using gist (r with &&)", SqlStates.ExclusionViolation);
-        await UntilBlockedAsync(server, two);
+        await server.UntilBlockedAsync(two);
         await one.RunAsync("commit");
         Assert.Null(await second);
     }
@@ -203,7 +202,4 @@ public sealed class ExclusionConcurrencyTests
         await server.RunAsync(Table(deferral));
         return server;
     }
-
-    private static Task UntilBlockedAsync(SqlServer server, SqlClient client) =>
-        Poll.UntilAsync(async () => await server.RunAsync($"select cardinality(pg_blocking_pids({client.ProcessId}))") != "(0)");
 }

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Peers;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -21,7 +20,7 @@ public sealed class RefreshRightsTests
 
         await bob.RunAsync("begin; lock table app.t");
         Task<string?> refreshed = admin.TryAsync(refresh, SqlStates.InsufficientPrivilege);
-        await Poll.UntilAsync(async () => await server.RunAsync($"select cardinality(pg_blocking_pids({admin.ProcessId}))") != "(0)");
+        await server.UntilBlockedAsync(admin);
         await bob.RunAsync("alter domain app.n add check (setval('guarded', 666) > value) not valid; commit");
 
         Assert.Null(await refreshed);
