@@ -26,7 +26,9 @@ public sealed class AdministratorTests
     [InlineData(1, "join it", true)]
     public async Task Rows_restored_beside_a_living_cluster_are_refused_with_remedies_that_work(int choice, string remedy, bool joins)
     {
-        await using var machines = new ProcessMachines(replicationFactor: 3);
+        // No instance has a reason to wait in these steps, so a slow one must not count as waiting.
+        TimeSpan patience = TimeSpan.FromMinutes(2);
+        await using var machines = new ProcessMachines(replicationFactor: 3) { StartPatience = patience, LookPatience = patience };
         var who = new Administrator(machines, new Choosing(choice));
         foreach (string directory in (string[])["i1", "i2", "i3"])
         {
@@ -36,12 +38,12 @@ public sealed class AdministratorTests
         await who.WriteAsync("i1", 5);
         foreach (Step step in (Step[])[new BackUp("i1"), new End("i3", IsKill: false), new Restore("i3", ArchiveChoice.None)])
         {
-            Assert.True(await who.DoAsync(step));
+            Assert.True(await who.DoAsync(step), $"{step} does not fit after:\n{string.Join('\n', who.Diary)}");
         }
 
         await who.FinishAsync();
 
-        Assert.Contains($"restored beside a cluster: {remedy}", who.Refusals);
+        Assert.True(who.Refusals.Contains($"restored beside a cluster: {remedy}"), string.Join('\n', who.Diary));
         Assert.True(who.Serves("i3"), string.Join('\n', who.Diary));
         Assert.Equal(joins, (await machines.ReadAsync("i1"))!.Cluster == (await machines.ReadAsync("i3"))!.Cluster);
     }

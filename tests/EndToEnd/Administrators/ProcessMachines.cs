@@ -10,8 +10,7 @@ namespace Picodata.EndToEnd.Administrators;
 /// <summary>The machines of an administrator as they are: the built program in processes of its own, and the tools that people copy with.</summary>
 internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
 {
-    /// <summary>Whoever does not serve by then waits for others; a start among others takes some seconds.</summary>
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(20), LookPatience = TimeSpan.FromSeconds(4), SettlePatience = TimeSpan.FromSeconds(25), InSyncPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SettlePatience = TimeSpan.FromSeconds(25), InSyncPatience = TimeSpan.FromSeconds(30);
 
     /// <summary>Longer than an instance waits for the order to follow a cluster that has begun anew.</summary>
     private static readonly TimeSpan OrderPatience = TimeSpan.FromSeconds(150);
@@ -24,6 +23,12 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
 
     /// <summary>Lines of their logs when they were started last.</summary>
     private readonly Dictionary<string, int> read = [];
+
+    /// <summary>An instance that does not serve so long after its start counts as waiting for others.</summary>
+    public TimeSpan StartPatience { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>The same for an instance that has served before.</summary>
+    public TimeSpan LookPatience { get; init; } = TimeSpan.FromSeconds(4);
 
     public Task<Answer> RunAsync(string directory, params string[] orders) =>
         LaunchAsync(directory, [.. orders.Contains("--peer") ? [] : Arguments(directory), .. orders]);

@@ -1,4 +1,3 @@
-using System.Text;
 using Npgsql;
 using Picodata.EndToEnd.Cluster;
 using Xunit;
@@ -88,7 +87,7 @@ internal sealed class CursorClients : IAsyncDisposable
 
         var answer = new WireAnswer(answers);
         return answer.SqlState is { } state
-            ? throw new PostgresException(Encoding.UTF8.GetString(answers[^1].Body).Split("\0M")[1].Split('\0')[0], "ERROR", "ERROR", state)
+            ? throw new PostgresException(answer.ErrorMessage!, "ERROR", "ERROR", state)
             : [.. answer.Rows.Select(row => row[0])];
     }
 

@@ -59,7 +59,7 @@ public sealed class ClusterCorpusTests
     [MemberData(nameof(Kinds))]
     public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckUserScriptAsync(kind, "row-security");
 
-    /// <summary>The script's statements use rows of the home, so they are direct only in a placed database.</summary>
+    /// <summary>Almost all of the script's statements use rows of the home. Only a placed database must make some direct.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
     public Task Stored_code_runs_as_the_right_user(InstanceKind kind) =>

@@ -7,7 +7,10 @@ namespace Picodata.EndToEnd.Cluster;
 internal sealed class WireAnswer(List<(char Type, byte[] Body)> messages)
 {
     /// <summary>Null without an error.</summary>
-    public string? SqlState => messages.Where(message => message.Type == 'E').Select(message => FieldsOf(message.Body)['C']).FirstOrDefault();
+    public string? SqlState => ErrorField('C');
+
+    /// <summary>Null without an error.</summary>
+    public string? ErrorMessage => ErrorField('M');
 
     /// <summary>Of all its statements.</summary>
     public IEnumerable<string?[]> Rows => messages.Where(message => message.Type == 'D').Select(message => ValuesOf(message.Body));
@@ -31,6 +34,9 @@ internal sealed class WireAnswer(List<(char Type, byte[] Body)> messages)
         ('c', _) => "(copy done)\n",
         _ => "",
     }));
+
+    private string? ErrorField(char field) =>
+        messages.Where(message => message.Type == 'E').Select(message => FieldsOf(message.Body)[field]).FirstOrDefault();
 
     private static string ErrorText(Dictionary<char, string> fields)
     {
