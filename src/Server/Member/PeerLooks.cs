@@ -14,6 +14,12 @@ internal sealed class PeerLooks(InstanceContext here)
     /// <summary>An instance without a leader looks for a majority for <see cref="Limit"/> before it tells of itself.</summary>
     private static readonly TimeSpan SightLimit = 3 * Limit;
 
+    /// <summary>
+    /// How long a start waits for silent peers before a decision that is wrong if they run. A first connection over a long distance or
+    /// on a busy machine takes more than <see cref="Limit"/>, and so does an election.
+    /// </summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10), Pause = TimeSpan.FromMilliseconds(200);
+
     /// <summary>iproto addresses of all others that the catalog, the configuration or an order names.</summary>
     public ImmutableArray<string> Of(ClusterModel model, InstanceRow row) =>
     [
@@ -23,12 +29,14 @@ internal sealed class PeerLooks(InstanceContext here)
 
     /// <summary>iproto address of the leader that one of them knows, or null.</summary>
     public async Task<string?> LivingLeaderAsync(ImmutableArray<string> addresses, CancellationToken stop) =>
-        (await LookAsync(addresses, stop)).Select(look => look.Leader).FirstOrDefault(leader => leader is not null);
+        (await LookPatientlyAsync(addresses, look => look.IsSilent || look.LacksLeader, stop))
+            .Select(look => look.Leader).FirstOrDefault(leader => leader is not null);
 
     /// <summary>Where the original of a copy runs; null when that is not elsewhere, or does not answer, or somebody else does.</summary>
     public async Task<string?> FindTwinAsync(ClusterModel model, InstanceRow self, CancellationToken stop)
     {
-        if (model.AddressOf(self) is not { } address || address == here.Config.IprotoAdvertise || (await LookAsync([address], stop))[0] is not { IsThere: true, IsOfAnother: false })
+        if (model.AddressOf(self) is not { } address || address == here.Config.IprotoAdvertise
+            || (await LookPatientlyAsync([address], look => look.IsSilent, stop))[0] is not { IsThere: true, IsOfAnother: false })
         {
             return null;
         }
@@ -77,14 +85,54 @@ internal sealed class PeerLooks(InstanceContext here)
         catch (Exception silent) when (silent is PeerException or OperationCanceledException && !stop.IsCancellationRequested)
         {
             here.Log.LogDebug("{Address} knows no leader: {Reason}", address, silent.Message);
-            return new PeerLook(address, silent is PeerException { Failure: PeerFailure.Refused }, null, silent.Message);
+            return new PeerLook(address, silent is PeerException { Failure: PeerFailure.Refused }, null, silent.Message)
+            {
+                IsSilent = silent is OperationCanceledException or PeerException { Failure: PeerFailure.Unknown }
+                    or { InnerException: OperationCanceledException },
+            };
         }
     }));
+
+    /// <summary>Asks until a peer names a leader, no answer is open, or <see cref="Patience"/> is over.</summary>
+    private async Task<PeerLook[]> LookPatientlyAsync(ImmutableArray<string> addresses, Func<PeerLook, bool> isOpen, CancellationToken stop)
+    {
+        long began = here.Time.GetTimestamp();
+        for (bool isFirst = true; ; isFirst = false)
+        {
+            PeerLook[] looks = await LookAsync(addresses, stop);
+            string open = string.Join(", ", looks.Where(isOpen).Select(look => look.Address));
+            if (open.Length == 0 || looks.Any(look => look.Leader is not null))
+            {
+                return looks;
+            }
+
+            if (here.Time.GetElapsedTime(began) >= Patience)
+            {
+                here.Log.LogWarning(
+                    "no answer from a working cluster at {Addresses} within {Seconds} s: the start assumes that none runs there",
+                    open, Patience.TotalSeconds);
+                return looks;
+            }
+
+            if (isFirst)
+            {
+                here.Log.LogInformation("waiting up to {Seconds} s for an answer from {Addresses}", Patience.TotalSeconds, open);
+            }
+
+            await Task.Delay(Pause, here.Time, stop);
+        }
+    }
 }
 
 /// <param name="IsThere">It answered, if only with a refusal.</param>
 internal sealed record PeerLook(string Address, bool IsThere, string? Leader, string? Refusal)
 {
+    /// <summary>Time ran out, so an instance may run there. False when the machine has refused the connection.</summary>
+    public bool IsSilent { get; init; }
+
+    /// <summary>It is starting, or its cluster has no leader at present.</summary>
+    public bool LacksLeader => Refusal?.Contains(PeerDiscovery.Member, StringComparison.Ordinal) == true;
+
     /// <summary>It belongs to another cluster.</summary>
     public bool IsOfAnother => Refusal?.Contains(" mismatch: ", StringComparison.Ordinal) == true;
 }
