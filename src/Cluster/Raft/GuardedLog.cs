@@ -6,13 +6,15 @@ using Picodata.Core;
 namespace Picodata.Cluster;
 
 /// <summary>
-/// The library's write-ahead log with three holes closed (DotNext 6.12.0; each has a test that fails without its guard).
+/// The library's write-ahead log with four holes closed (DotNext 6.12.0; each has a test that fails without its guard).
 ///
 /// G1 A follower's entries are on disk before it answers for them. The library answers first and flushes behind; a leader counts the answer, so
 ///    that the death of all voters at once loses what was acknowledged.
 /// G2 A leader appends nothing with the term of another's reign. The library stamps a proposal with the present term, which a leader that is about to
 ///    step down has already raised: the entry would take the index and the term of the next leader's first entry, and both would stay.
 /// G3 <see cref="CloseAsync"/> waits for appends and reads. The library frees its native pages under them, which crashes the process.
+/// G4 A follower keeps the entries that it has, and flushes before it replaces one. The library rewrites every entry that is sent again,
+///    and drops those after it. It also loses track of what is unflushed when a request is interrupted, which leaves holes on the disk.
 ///
 /// Only <see cref="IAuditTrail{T}"/> is implemented anew: <see cref="IPersistentState"/> has a setter that no other assembly can implement.
 /// </summary>
@@ -30,7 +32,12 @@ internal sealed class GuardedLog(WriteAheadLog.Options options, IStateMachine ma
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
     {
         using (calls.Enter())
-            await AppendAsync(entries, startIndex, skipCommitted, token).ConfigureAwait(false);
+        {
+            await (guards.HasFlag(RaftGuards.KeepEntries)
+                ? AppendNewAsync(entries, startIndex, skipCommitted, token)
+                : AppendAsync(entries, startIndex, skipCommitted, token)).ConfigureAwait(false);
+        }
+
         // nobody else may flush: the library's event has room for one waiter
         if (guards.HasFlag(RaftGuards.FlushBeforeAnswer))
             await FlushAsync(token).ConfigureAwait(false);
@@ -60,6 +67,35 @@ internal sealed class GuardedLog(WriteAheadLog.Options options, IStateMachine ma
         await calls.CloseAsync().ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }
+
+    /// <summary>Appends the entries one by one, because an interrupted append of a single entry changes nothing.</summary>
+    private async ValueTask AppendNewAsync<TEntry>(
+        ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
+        where TEntry : IRaftLogEntry
+    {
+        for (long index = startIndex; await entries.MoveNextAsync().ConfigureAwait(false); index++)
+        {
+            TEntry entry = entries.Current;
+            if (index <= LastEntryIndex)
+            {
+                if (index <= LastCommittedEntryIndex ? skipCommitted : await TermAtAsync(index, token).ConfigureAwait(false) == entry.Term)
+                {
+                    continue;
+                }
+
+                // The library's next flush begins at the replaced entry.
+                await FlushAsync(token).ConfigureAwait(false);
+            }
+
+            await AppendAsync(entry, index, token).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<long> TermAtAsync(long index, CancellationToken token)
+    {
+        using LogEntryReader reader = await ReadAsync(index, index, token).ConfigureAwait(false);
+        return reader[0].Term;
+    }
 }
 
 /// <summary>Which guards are on. Everything else than <see cref="All"/> is for the tests that show why.</summary>
@@ -69,5 +105,6 @@ internal enum RaftGuards
     None = 0,
     FlushBeforeAnswer = 1,
     TermOfReign = 2,
-    All = FlushBeforeAnswer | TermOfReign,
+    KeepEntries = 4,
+    All = FlushBeforeAnswer | TermOfReign | KeepEntries,
 }

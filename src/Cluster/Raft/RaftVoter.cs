@@ -129,7 +129,7 @@ internal sealed class RaftVoter : IAsyncDisposable
         try
         {
             await machine.RestoreAsync(cancel).ConfigureAwait(false);
-            log = new GuardedLog(LogOptions(options), machine, options.Guards) { ConfigurationStorage = membership };
+            log = new GuardedLog(LogOptions(options.Directory), machine, options.Guards) { ConfigurationStorage = membership };
             CheckNothingForgotten(options, log);
             voter = new RaftVoter(options, membership, machine, log, new RaftTransport(options.Self, network, options.Timing.Opening), logging);
             await voter.cluster.StartAsync(cancel).ConfigureAwait(false);
@@ -292,9 +292,9 @@ internal sealed class RaftVoter : IAsyncDisposable
             throw new InvalidDataException($"the Raft log in {options.Directory} ends at index {log.LastEntryIndex}, but this instance has applied index {options.LeastIndex}");
     }
 
-    private static WriteAheadLog.Options LogOptions(RaftVoterOptions options) => new()
+    internal static WriteAheadLog.Options LogOptions(string directory) => new()
     {
-        Location = Path.Combine(options.Directory, LogFolder),
+        Location = Path.Combine(directory, LogFolder),
         ChunkSize = ChunkBytes,
         HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3, // none by default: a flipped bit would be applied
         MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory, // with mapped files a full disk is SIGBUS
