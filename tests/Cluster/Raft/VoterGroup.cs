@@ -161,10 +161,18 @@ internal sealed class VoterGroup : IAsyncDisposable
         string target = NewDirectory();
         foreach (string folder in Directory.EnumerateDirectories(directory, "*", SearchOption.AllDirectories).Append(directory))
             Directory.CreateDirectory(Path.Combine(target, Path.GetRelativePath(directory, folder)));
-        // what says how long the log is comes first: the rest may be longer by then, as after a loss of power
-        foreach (string file in Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories)
-            .Where(file => Path.GetExtension(file) != ".tmp") // a snapshot that is being written: locked, and nothing without its name
-            .OrderByDescending(file => Path.GetFileName(file) == "checkpoint"))
+        // The checkpoint gives the log's length. It is copied before the other files are listed, so that they hold at least that much.
+        string checkpoint = Path.Combine(directory, RaftVoter.LogFolder, "checkpoint");
+        CopyFile(checkpoint);
+        foreach (string file in Directory.GetFiles(directory, "*", SearchOption.AllDirectories))
+        {
+            // A snapshot that is being written is locked, and does not count before it has its name.
+            if (file != checkpoint && Path.GetExtension(file) != ".tmp")
+                CopyFile(file);
+        }
+        return target;
+
+        void CopyFile(string file)
         {
             try
             {
@@ -177,7 +185,6 @@ internal sealed class VoterGroup : IAsyncDisposable
                 // removed or renamed since it was listed: a copy of a living directory has that
             }
         }
-        return target;
     }
 
     public async ValueTask DisposeAsync()
