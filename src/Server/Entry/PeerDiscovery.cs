@@ -7,9 +7,6 @@ namespace Picodata.Server;
 /// <summary>Finding the cluster by the peers of the configuration, and helping others to find it.</summary>
 internal sealed class PeerDiscovery(InstanceContext here, Membership member)
 {
-    /// <summary>Begins the refusal of a member without a leader, in all releases.</summary>
-    public const string Member = "this instance belongs to a cluster";
-
     /// <summary>Peers that a log line names; there may be thousands.</summary>
     private const int ShownPeers = 8;
 
@@ -74,7 +71,7 @@ internal sealed class PeerDiscovery(InstanceContext here, Membership member)
 
         if (discovering is not { } discovery)
         {
-            throw new PeerException(PeerFailure.Refused, $"{Member} but does not currently know its leader");
+            throw new PeerException(PeerFailure.Refused, $"{PeerLook.Member} but does not currently know its leader");
         }
 
         lock (discovery)

@@ -127,11 +127,14 @@ internal sealed class PeerLooks(InstanceContext here)
 /// <param name="IsThere">It answered, if only with a refusal.</param>
 internal sealed record PeerLook(string Address, bool IsThere, string? Leader, string? Refusal)
 {
+    /// <summary>Begins the refusal of a member without a leader, in all releases.</summary>
+    public const string Member = "this instance belongs to a cluster";
+
     /// <summary>Time ran out, so an instance may run there. False when the machine has refused the connection.</summary>
     public bool IsSilent { get; init; }
 
     /// <summary>It is starting, or its cluster has no leader at present.</summary>
-    public bool LacksLeader => Refusal?.Contains(PeerDiscovery.Member, StringComparison.Ordinal) == true;
+    public bool LacksLeader => Refusal?.Contains(Member, StringComparison.Ordinal) == true;
 
     /// <summary>It belongs to another cluster.</summary>
     public bool IsOfAnother => Refusal?.Contains(" mismatch: ", StringComparison.Ordinal) == true;
