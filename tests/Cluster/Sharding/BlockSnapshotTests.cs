@@ -154,6 +154,12 @@ public sealed class BlockSnapshotTests
         }
 
         await bank.Home.WaitDurableAsync(await rows.CommitAsync(), CancellationToken.None);
+
+        // The owners hear of the decision later. Until then they leave statements in these buckets to the home.
+        foreach (long key in keys.Where(key => key != Home))
+        {
+            await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, key, _ => default), "the owner has committed", pauseMs: 1);
+        }
     }
 
     /// <summary>Returns those of the keys that the block finds at the home.</summary>
