@@ -89,9 +89,11 @@ public sealed class EnduranceTests(ITestOutputHelper output)
             }
             catch (Exception ended) when (ended is NpgsqlException or TimeoutException)
             {
-                if (Stopwatch.GetElapsedTime(begun) > Silence * 0.9)
+                TimeSpan waited = Stopwatch.GetElapsedTime(begun);
+                if (waited > Silence * 0.9)
                 {
-                    silences.Enqueue($"client {number} of {instance.Directory}: {ended.Message}");
+                    string when = $"from {DateTime.UtcNow - waited:HH:mm:ss} for {waited.TotalSeconds:F0} s";
+                    silences.Enqueue($"client {number} of {instance.Directory}, {when}: {ended.Message} {ended.InnerException?.Message}");
                 }
             }
         }
