@@ -26,8 +26,8 @@ public sealed class SlowPeerTests : IDisposable
         await slow[0].ScalarAsync("BACKUP");
         await third.StopAsync();
 
-        await RunAsync(InstanceProcess.Program, "restore", "--path", cluster.Sub("backup"), "--instance-dir", cluster.Sub("restored"));
-        await RunAsync(Peer.Require("cp"), "--recursive", third.Directory, cluster.Sub("copy"));
+        await Peer.PicodataAsync(0, "restore", "--path", cluster.Sub("backup"), "--instance-dir", cluster.Sub("restored"));
+        await Interop.Tarantool.CopyAsync(third.Directory, cluster.Sub("copy"));
         third.Reconfigure("--rescue");
         await AssertRefusedAsync(cluster.Planned("restored"), "holds restored rows and would start a new cluster", slow);
         await AssertRefusedAsync(third, "start this instance without --rescue", slow);
@@ -56,11 +56,5 @@ public sealed class SlowPeerTests : IDisposable
 
         Task UntilLoggedAsync(string text) => Poll.UntilAsync(
             () => Task.FromResult(instance.LogLines().Skip(before).Any(line => line.Contains(text))), text, 60, detail: instance.LogTail);
-    }
-
-    private static async Task RunAsync(string program, params string[] arguments)
-    {
-        (int exitCode, string output, string errors) = await Peer.RunAsync(program, arguments);
-        Assert.True(exitCode == 0, output + errors);
     }
 }
