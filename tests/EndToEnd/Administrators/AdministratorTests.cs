@@ -7,15 +7,21 @@ namespace Picodata.EndToEnd.Administrators;
 /// <summary>The same random sequences as on modelled disks (tests/Unit/Administrators), with the built program and the real tools.</summary>
 public sealed class AdministratorTests
 {
-    /// <summary>One sequence can take more than eight minutes, which is too long for a slice.</summary>
-    [Fact]
+    public static TheoryData<int> Seeds => [.. Trials.Seeds(first: 1, Soak.Count(300, brief: 1))];
+
+    /// <summary>
+    /// All sequences take many hours, so each is a test of its own and <c>test all</c> can resume between them.
+    /// One sequence can take more than eight minutes, which is too long for a slice.
+    /// </summary>
+    [Theory]
+    [MemberData(nameof(Seeds))]
     [Trait("speed", "long")]
     [Trait("slice", "never")]
     [Trait("peer", "rsync")]
-    public async Task Every_end_is_whole_or_refused_with_a_remedy_that_works()
+    public async Task Every_end_is_whole_or_refused_with_a_remedy_that_works(int seed)
     {
-        var trials = new Trials(sequence => new ProcessMachines(sequence.ReplicationFactor), standard: Soak.Count(300, brief: 1));
-        await trials.RunAsync();
+        var trials = new Trials(sequence => new ProcessMachines(sequence.ReplicationFactor));
+        await trials.RunAsync([seed]);
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.True(trials.Failures.Count == 0, trials.Summary);
     }

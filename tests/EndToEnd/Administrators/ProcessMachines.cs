@@ -217,6 +217,9 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
         return new Answer(exitCode == 0 ? Outcome.Done : Outcome.Refused, output + errors);
     }
 
+    public IEnumerable<string> LogTails() => instances.Select(
+        pair => $"--- the log of {pair.Key} at {pair.Value.IprotoAddress}\n{string.Join('\n', pair.Value.LogLines().TakeLast(60))}");
+
     public ValueTask DisposeAsync()
     {
         foreach (InstanceProcess instance in instances.Values)

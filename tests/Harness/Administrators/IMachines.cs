@@ -61,6 +61,9 @@ public interface IMachines : IAsyncDisposable
 
     /// <summary>Moves files that a refusal has named out of a directory.</summary>
     Task MoveAsideAsync(string directory, IReadOnlyList<string> files);
+
+    /// <summary>The last lines of each instance's log, for the report of a failure. Modelled instances have no log.</summary>
+    IEnumerable<string> LogTails() => [];
 }
 
 /// <summary>The tools that people copy with.</summary>

@@ -45,6 +45,11 @@ public sealed class Sequence
                 await who.StartAsync($"i{number}");
             }
 
+            if (!who.Serves("i1"))
+            {
+                throw new Complaint("i1 does not serve after the start of the new cluster");
+            }
+
             await who.WriteAsync("i1", 5);
             int left = chance.Next(3, 9);
             foreach (Step step in steps ?? Draw(who))

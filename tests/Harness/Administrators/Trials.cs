@@ -7,8 +7,7 @@ namespace Picodata.Harness.Administrators;
 /// Many sequences, and the counts of how they ended. <c>PICODATA_FIRST_SEED</c> and <c>PICODATA_SEEDS</c> choose others than the usual ones; <c>PICODATA_SEED</c> repeats one alone, and tells all of it.
 /// </summary>
 /// <param name="makeMachines">New machines for a sequence.</param>
-/// <param name="standard">Sequences when nothing else is said.</param>
-public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
+public sealed class Trials(Func<Sequence, IMachines> makeMachines)
 {
     private readonly SortedDictionary<string, int> refusals = new(StringComparer.Ordinal);
     private int whole, refused;
@@ -16,8 +15,6 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
 
     /// <summary>A sequence that fails is done again without steps that it does not need.</summary>
     public bool Shrinks { get; init; }
-
-    public int FirstSeed { get; init; } = 1;
 
     /// <summary>The first failure is enough.</summary>
     public bool EndsAtFailure { get; init; }
@@ -41,11 +38,15 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
         }
     }
 
-    public async Task RunAsync()
+    /// <summary>The given range of seeds, unless the environment chooses others.</summary>
+    public static IEnumerable<int> Seeds(int first, int count) =>
+        Number("PICODATA_SEED") is { } only
+            ? [only]
+            : Enumerable.Range(Number("PICODATA_FIRST_SEED") ?? first, Number("PICODATA_SEEDS") ?? count);
+
+    public async Task RunAsync(IEnumerable<int> seeds)
     {
-        int? only = Number("PICODATA_SEED");
-        int first = only ?? Number("PICODATA_FIRST_SEED") ?? FirstSeed, count = only is null ? Number("PICODATA_SEEDS") ?? standard : 1;
-        for (int seed = first; seed < first + count && !(EndsAtFailure && Failures.Count > 0); seed++)
+        foreach (int seed in seeds.TakeWhile(_ => !(EndsAtFailure && Failures.Count > 0)))
         {
             var sequence = Sequence.Of(seed);
             (Administrator who, string? wrong) = await RunAsync(sequence, null);
@@ -54,7 +55,7 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
             {
                 Failures.Add(await TellAsync(sequence, who, wrong));
             }
-            else if (only is not null)
+            else if (Number("PICODATA_SEED") is not null)
             {
                 story = string.Join('\n', who.Diary);
             }
@@ -84,7 +85,13 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
         await using (machines.ConfigureAwait(false))
         {
             var who = new Administrator(machines, new Random(sequence.Seed));
-            return (who, await sequence.RunAsync(who, steps));
+            string? wrong = await sequence.RunAsync(who, steps);
+            foreach (string tail in wrong is null ? [] : machines.LogTails())
+            {
+                who.Note(tail);
+            }
+
+            return (who, wrong);
         }
     }
 

@@ -20,8 +20,8 @@ public sealed class AdministratorTests
     [InlineData(3931)] // nothing is left of the rows but a backup
     public async Task Rare_sequences_end_so_too(int seed)
     {
-        var trials = new Trials(sequence => new DiskMachines(sequence), standard: 1) { FirstSeed = seed };
-        await trials.RunAsync();
+        var trials = new Trials(sequence => new DiskMachines(sequence));
+        await trials.RunAsync([seed]);
         Assert.True(trials.Failures.Count == 0, trials.Summary);
     }
 
@@ -33,16 +33,16 @@ public sealed class AdministratorTests
     [InlineData(Mistake.RestoresLessInSilence)]
     internal async Task A_mistake_is_found(Mistake mistake)
     {
-        var trials = new Trials(sequence => new DiskMachines(sequence) { Mistake = mistake }, standard: 500) { EndsAtFailure = true, Shrinks = true };
-        await trials.RunAsync();
+        var trials = new Trials(sequence => new DiskMachines(sequence) { Mistake = mistake }) { EndsAtFailure = true, Shrinks = true };
+        await trials.RunAsync(Trials.Seeds(first: 1, count: 500));
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.NotEmpty(trials.Failures);
     }
 
     private static async Task RunAsync(int sequences)
     {
-        var trials = new Trials(sequence => new DiskMachines(sequence), sequences) { Shrinks = true };
-        await trials.RunAsync();
+        var trials = new Trials(sequence => new DiskMachines(sequence)) { Shrinks = true };
+        await trials.RunAsync(Trials.Seeds(first: 1, sequences));
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.True(trials.Failures.Count == 0, trials.Summary);
     }
