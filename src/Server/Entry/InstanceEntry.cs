@@ -183,7 +183,10 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
 
         if (await peers.LivingLeaderAsync(peers.Of(model, row), stop) is null)
         {
-            throw new ConfigException($"instance {row.Name} cannot move to {here.Config.IprotoAdvertise} while the cluster has no leader: start the other instances first, or start this one at {old} as before");
+            throw new ConfigException(
+                $"instance {row.Name} cannot move to {here.Config.IprotoAdvertise} while the cluster has no leader: "
+                + $"start the other instances first, or start this one at {old} as before. "
+                + $"If a copy of this directory last ran at {old}, start that copy instead: it has the vote");
         }
 
         if (directory.Raft is not null)

@@ -70,6 +70,16 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
                 return await who.Machines.RunAsync(directory);
             }),
         new("a copy has left another address: --new-address", "start it once with --new-address", false, (who, directory, _) => AgainAsync(who, directory, "--new-address")),
+        new("no leader for a move: start the copy", @"last ran at (\S+), start that copy instead", false, async (who, _, said) =>
+        {
+            string copy = who.Machines.DirectoryAt(said.Groups[1].Value);
+            if (who.Exists(copy) && !who.Runs(copy))
+            {
+                await who.StartAsync(copy);
+            }
+
+            return null;
+        }),
         new("not in sync, or rows elsewhere: --rescue=CLUSTER", "--rescue=([0-9a-f-]{36})", false, async (who, directory, said) =>
         {
             who.Expected.GiveUp(directory);
