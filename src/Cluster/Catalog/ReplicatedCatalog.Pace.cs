@@ -47,7 +47,7 @@ public sealed partial class ReplicatedCatalog
         }
     }
 
-    /// <summary>True when a majority of the voters answers, however slowly: with fewer there is no leader, whatever the limits are.</summary>
+    /// <summary>True when a majority of the voters answers, however slowly, and counts this one. Otherwise no limit helps.</summary>
     private async Task<bool> CanElectAsync(RaftVoter voting, CancellationToken cancel)
     {
         List<Task<CatalogDescription?>> asked = [.. voting.Members.Where(member => !member.Equals(voting.Self)).Select(member => DescribeAsync(member.Address, cancel, options.Patience).AsTask())];
@@ -57,7 +57,7 @@ public sealed partial class ReplicatedCatalog
             // whoever is silent is not waited for when there are enough without it
             Task<CatalogDescription?> first = await Task.WhenAny(asked).ConfigureAwait(false);
             asked.Remove(first);
-            there += await first.ConfigureAwait(false) is { IsVoter: true } ? 1 : 0;
+            there += await first.ConfigureAwait(false) is { IsVoter: true } said && said.VoterIds.Contains(voting.Self.Id) ? 1 : 0;
         }
         return there > voting.Members.Length / 2;
     }

@@ -71,7 +71,7 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
 
     /// <summary>The group as this instance knows it: by its own voter, else by the feed.</summary>
     private GroupView View => voter is { } voting && IsAdmitted(voting)
-        ? new GroupView(voting.Term, voting.Leader?.Address, [.. voting.Members.Select(member => member.Address)])
+        ? new GroupView(voting.Term, voting.Leader?.Address, [.. voting.NewestMembers.Select(member => member.Address)])
         : learned;
 
     /// <summary>Whom to ask: voters as known now and at the last start, the seeds, then whoever else the catalog knows.</summary>

@@ -55,6 +55,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     private readonly RaftCluster cluster;
     private readonly TaskCompletionSource<Exception> failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SignsOfLife? signsOfLife;
+    private volatile VoterSet? newerWithoutSelf;
     private int pushing;
     private int isDisposed;
 
@@ -65,6 +66,11 @@ internal sealed class RaftVoter : IAsyncDisposable
         this.machine = machine;
         this.log = log;
         Transport = transport;
+        ((IClusterConfigurationStorage<EndPoint>)membership).ConfigurationChanged += (_, _) =>
+        {
+            newerWithoutSelf = null;
+            return ValueTask.CompletedTask;
+        };
         var watched = new RaftLogging(logging, cause => failure.TrySetResult(cause));
         RaftCluster.CustomTransportConfiguration configuration = Configure(options, membership, transport, watched);
         if (options.TimeWhenAlone is not null)
@@ -102,6 +108,12 @@ internal sealed class RaftVoter : IAsyncDisposable
 
     /// <summary>The voters as this one knows them, in the order of their addresses.</summary>
     public ImmutableArray<RaftEndPoint> Members => InOrder(cluster.Members.Select(member => (RaftEndPoint)member.EndPoint));
+
+    /// <summary>
+    /// The voters that can elect a leader. They differ from <see cref="Members"/> when this voter was removed while it was away, and no
+    /// leader is there to confirm that.
+    /// </summary>
+    public ImmutableArray<RaftEndPoint> NewestMembers => newerWithoutSelf is { } newer && Leader is null ? newer.Members : Members;
 
     /// <summary>
     /// Starts the voter; back when the local node is up, not when there is a leader. Throws what the library throws for damaged files:
@@ -222,11 +234,20 @@ internal sealed class RaftVoter : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes another voter's set if it contains this voter and is newer than the stored one. Returns whether it did.</summary>
+    /// <summary>
+    /// Takes another voter's set if it contains this voter and is newer than the stored one. Returns whether it did.
+    /// A newer set without this voter only changes <see cref="NewestMembers"/>, because a leader may have admitted it again since.
+    /// </summary>
     public async ValueTask<bool> AdoptAsync(VoterSet offered, CancellationToken cancel)
     {
-        if (!offered.Members.Contains(Self) || await ReadVotersAsync(cancel).ConfigureAwait(false) is not { } own)
+        if (await ReadVotersAsync(cancel).ConfigureAwait(false) is not { } own)
             return false;
+        if (!offered.Members.Contains(Self))
+        {
+            if (offered.Index > (newerWithoutSelf ?? own).Index)
+                newerWithoutSelf = offered;
+            return false;
+        }
         // 0.2.0 sends no index. To a newcomer, any set that contains it is newer than its own.
         long index = offered.Index == 0 && !own.Members.Contains(Self) ? own.Index + 1 : offered.Index;
         return await membership.ReplaceAsync(offered with { Index = index }, cancel).ConfigureAwait(false);

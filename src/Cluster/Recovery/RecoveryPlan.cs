@@ -43,8 +43,9 @@ public sealed class RecoveryPlan
 
         RecoverySight newest = sights.OrderByDescending(sight => sight.HasMajority).ThenByDescending(sight => sight.Image.Index).First();
         model = newest.Model;
-        Voters = newest.Voters;
         Present = [.. voices.Where(voice => voice.Sight?.Model.ClusterUuid == Cluster)];
+        // Voters compare their sets with each other. Other instances repeat the last set that they heard, which may be an old one.
+        Voters = Present.Select(voice => voice.Sight!).MaxBy(sight => (sight.HasMajority, sight.HasVote, sight.Image.Index))!.Voters;
         Obstacle = ObstacleOf(newest);
         if (Obstacle is null)
         {

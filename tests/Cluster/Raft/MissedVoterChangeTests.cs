@@ -52,6 +52,30 @@ public sealed class MissedVoterChangeTests
     }
 
     [Fact]
+    public async Task Voters_that_missed_their_removal_name_the_newest_voters_while_there_is_no_leader()
+    {
+        await using var cluster = new CatalogCluster();
+        await cluster.FoundAsync(voters: 3, instances: 5);
+        await cluster.StopAsync("a");
+        await cluster.SetVotersAsync(["b", "c", "d"]);
+        await cluster.StopAsync("b");
+        await cluster.SetVotersAsync(["c", "d", "e"]);
+        await Poll.UntilAsync(() => cluster["c"].Voters.SequenceEqual(["c", "d", "e"]), "c knows the last change");
+        await cluster.StopAsync("d");
+        await cluster.StopAsync("e");
+        await Poll.UntilAsync(() => cluster["c"].LeaderAddress is null, "c has no leader");
+
+        ReplicatedCatalog[] removed =
+            [await cluster.StartAsync("a", CatalogStart.Resume, "c"), await cluster.StartAsync("b", CatalogStart.Resume, "c")];
+        await Poll.UntilAsync(() => removed.All(one => one.Voters.SequenceEqual(["c", "d", "e"])), "a and b name the newest voters");
+
+        await cluster.StartAsync("d", CatalogStart.Resume, "c");
+        await cluster.SetVotersAsync(["a", "c", "d"]);
+        await CommitAsync(removed[0], "after");
+        await Poll.UntilAsync(() => removed.All(one => one.Voters.SequenceEqual(["a", "c", "d"])), "a votes again");
+    }
+
+    [Fact]
     public async Task The_leader_of_two_voters_can_be_removed()
     {
         await using var cluster = new CatalogCluster();
@@ -77,6 +101,11 @@ public sealed class MissedVoterChangeTests
         Assert.False(await voter.AdoptAsync(new VoterSet([b, c], 10), default));
 
         await Poll.UntilAsync(() => voter.Members.SequenceEqual([self, c]), "the adopted set is in force");
+
+        Assert.False(await voter.AdoptAsync(new VoterSet([b], 9), default));
+        Assert.Equal<RaftEndPoint>([b, c], voter.NewestMembers);
+        Assert.True(await voter.AdoptAsync(new VoterSet([self, b, c], 11), default));
+        await Poll.UntilAsync(() => voter.NewestMembers.SequenceEqual([self, b, c]), "the voter is admitted again");
     }
 
     private static async Task CommitAsync(ReplicatedCatalog at, string key) =>

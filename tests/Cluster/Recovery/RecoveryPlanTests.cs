@@ -118,6 +118,19 @@ public sealed class RecoveryPlanTests
         Assert.Equal("default_1_1", Plan(Voice("default_1_1", 4, 90), returned with { Sight = returned.Sight! with { HasVote = false } }).Chosen!.Sight!.Name);
     }
 
+    [Fact]
+    public void The_set_of_voters_is_taken_from_a_voter()
+    {
+        RecoveryVoice first = Voice("default_1_1", 4, 90), second = Voice("default_1_2", 4, 90), other = Voice("default_2_1", 2, 500);
+        RecoveryPlan plan = Plan(
+            other with { Sight = other.Sight! with { HasVote = false } },
+            first with { Sight = first.Sight! with { Voters = ["host:3302", "host:3303", "host:3305"] } },
+            second with { Sight = second.Sight! with { Voters = ["host:3302", "host:3303", "host:3305"] } });
+
+        Assert.Contains("1 of 3 voters answer", plan.Text(Now));
+        Assert.NotNull(plan.Chosen);
+    }
+
     private static RecoveryVoice Hearing(RecoveryVoice leader, params string[] names) => leader with { Sight = RecoverySight.Decode((leader.Sight! with { Heard = [.. names] }).Encode()) };
 
     private static RecoveryPlan Plan(params RecoveryVoice[] voices) => RecoveryPlan.Make([.. voices, new RecoveryVoice("host:3399", null, "connection refused")]);
