@@ -45,7 +45,7 @@ public sealed class EnduranceTests(ITestOutputHelper output)
             cluster.Kill(victim);
 
             // on a crowded machine it may just have become the only member in sync: then nobody may write until it is back
-            Task write = writers.FirstAfterAsync(Stopwatch.GetTimestamp(), Silence);
+            Task write = writers.FirstAfterAsync(Stopwatch.GetTimestamp(), Silence, cluster.Logs);
             await Task.WhenAny(write, Task.Delay(Alone, CancellationToken.None));
             failovers += write.IsCompletedSuccessfully ? 1 : 0;
             await cluster.StartAgainAsync(victim);

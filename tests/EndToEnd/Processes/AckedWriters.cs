@@ -26,6 +26,9 @@ internal sealed class AckedWriters : IAsyncDisposable
     private readonly string limits;
     private long lastId;
 
+    /// <summary>When the last acknowledged insert began.</summary>
+    private long lastBegun;
+
     private AckedWriters(Func<InstanceProcess[]> instances, int count, int patience)
     {
         this.instances = instances;
@@ -52,32 +55,17 @@ internal sealed class AckedWriters : IAsyncDisposable
     }
 
     /// <summary>Waits for the first acknowledgement of an insert that began at or after a moment; gives how long after that moment it came.</summary>
-    public async Task<TimeSpan> FirstAfterAsync(long moment, TimeSpan limit)
+    /// <param name="detail">More text for the failure, such as the instances' logs.</param>
+    public async Task<TimeSpan> FirstAfterAsync(long moment, TimeSpan limit, Func<string>? detail = null)
     {
-        int seen = 0;
-        TimeSpan? first = null;
+        // A long run has many acknowledgements, and searching them at each poll would take a core from the failover.
         await Poll.UntilAsync(
-            IsAcknowledged,
+            () => Volatile.Read(ref lastBegun) >= moment,
             "a write is acknowledged",
             (limit - Stopwatch.GetElapsedTime(moment)).TotalSeconds,
             pauseMs: 1,
-            detail: () => $"failures so far: {Describe(failures)}");
-        return first!.Value;
-
-        bool IsAcknowledged()
-        {
-            foreach (Ack ack in acks.Skip(seen))
-            {
-                seen++;
-                if (ack.Begun >= moment)
-                {
-                    first = Stopwatch.GetElapsedTime(moment, ack.Ended);
-                    return true;
-                }
-            }
-
-            return false;
-        }
+            detail: () => $"failures so far: {Describe(failures)}\n{detail?.Invoke()}");
+        return Stopwatch.GetElapsedTime(moment, acks.First(ack => ack.Begun >= moment).Ended);
     }
 
     /// <summary>The longest time without any acknowledgement between two moments.</summary>
@@ -154,6 +142,7 @@ internal sealed class AckedWriters : IAsyncDisposable
                 insert.Parameters[0].Value = id;
                 await insert.ExecuteNonQueryAsync();
                 acks.Enqueue(new Ack(id, begun, Stopwatch.GetTimestamp()));
+                Volatile.Write(ref lastBegun, begun);
                 await Task.Delay(Rest);
             }
         }
