@@ -54,6 +54,32 @@ public sealed class AdministratorTests
         Assert.Equal(joins, (await machines.ReadAsync("i1"))!.Cluster == (await machines.ReadAsync("i3"))!.Cluster);
     }
 
+    [Fact]
+    [Trait("speed", "long")]
+    public async Task An_original_is_sent_to_the_stopped_copy_that_has_its_vote()
+    {
+        await using var machines = new ProcessMachines(replicationFactor: 3) { StartPatience = TimeSpan.FromMinutes(2) };
+        var who = new Administrator(machines, new Choosing(0));
+        foreach (string directory in (string[])["i1", "i2", "i3"])
+        {
+            await who.StartAsync(directory);
+        }
+
+        await who.WriteAsync("i1", 5);
+        await who.EndAsync("i3", isKill: false);
+        await who.CopyAsync("i3", "copy1", CopyTool.Cp, clears: false);
+        await who.StartAsync("copy1");
+
+        // The original is refused, and learns the copy's address.
+        await who.StartAsync("i3");
+        await who.EndAsync("copy1", isKill: false);
+        await who.EndAsync("i2", isKill: true);
+        await who.StartAsync("i3");
+
+        Assert.True(who.Refusals.Contains("no leader for a move: start the copy"), string.Join('\n', who.Diary));
+        Assert.True(who.Serves("copy1") && who.Serves("i1"), string.Join('\n', who.Diary));
+    }
+
     /// <summary>Takes the same one of the offered remedies each time.</summary>
     private sealed class Choosing(int choice) : Random
     {
