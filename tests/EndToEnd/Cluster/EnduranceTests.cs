@@ -9,6 +9,7 @@ namespace Picodata.EndToEnd;
 /// <summary>
 /// A thousand connections, large commits and failovers, for PICODATA_MINUTES (120): whoever asks gets an answer, an error, or the end of the connection. Silence is the failure.
 /// </summary>
+[Collection(nameof(IdleMachine))]
 public sealed class EnduranceTests(ITestOutputHelper output)
 {
     /// <summary>With the writers and those who watch they are the thousand that an instance admits.</summary>
