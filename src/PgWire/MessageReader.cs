@@ -7,6 +7,7 @@
 // 3. A body is handed out as one piece of memory, valid until the next call of TryRead or ReadAsync. Only CopyData may be
 //    read in pieces, as they arrive (TryReadHead, TryReadPiece), so that its size does not matter.
 // 4. After a FatalException the stream is not read again.
+// 5. Before the log-in no memory is counted, so only short password messages are waited for (TryReadPassword).
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
@@ -103,6 +104,18 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         body = message.IsSingleSegment ? message.First : Gather(message);
         _buffer = _buffer.Slice(message.End);
         return true;
+    }
+
+    /// <summary>As <see cref="TryRead"/>, during the log-in. Any other message ends the connection as soon as its head is here.</summary>
+    public bool TryReadPassword(out ReadOnlyMemory<byte> body)
+    {
+        body = default;
+        return PeekHead(out byte type, out _) && type switch
+        {
+            (byte)'p' => TryRead(out _, out body),
+            (byte)'X' => throw new ClientLostException(),
+            _ => throw FatalException.Protocol($"expected password response, got message type {type}"),
+        };
     }
 
     private bool TryReadLong(out byte type, out ReadOnlyMemory<byte> body)
@@ -250,7 +263,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         {
             (byte)'Q' or (byte)'P' or (byte)'B' or (byte)'d' or (byte)'F' or SessionNotes.Type => maxMessageBytes,
             (byte)'E' or (byte)'D' or (byte)'C' or (byte)'H' or (byte)'S' or (byte)'X' or (byte)'c' or (byte)'f' => SmallMessageLimit,
-            (byte)'p' => 64 * 1024,
+            (byte)'p' => SmallMessageLimit,
             _ => throw FatalException.Protocol($"invalid frontend message type {type}"),
         };
         if (length < 0 || length > limit)

@@ -372,20 +372,14 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
 
     private async ValueTask<ReadOnlyMemory<byte>> ReadPasswordAsync()
     {
-        byte type;
         ReadOnlyMemory<byte> body;
-        while (!_reader!.TryRead(out type, out body))
+        while (!_reader!.TryReadPassword(out body))
         {
             await FillAsync().ConfigureAwait(false);
         }
 
         await PoolThread.Reach;
-        return type switch
-        {
-            (byte)'p' => body,
-            (byte)'X' => throw new ClientLostException(),
-            _ => throw FatalException.Protocol($"expected password response, got message type {type}"),
-        };
+        return body;
     }
 
     private CancellationTokenRegistration WatchClient() =>

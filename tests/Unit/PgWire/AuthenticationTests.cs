@@ -139,6 +139,22 @@ public sealed class AuthenticationTests
         Assert.Equal("08P01", Assert.Single(await client.UntilClosedAsync()).SqlState);
     }
 
+    [Theory]
+    [InlineData('Q', 100_000_000)]
+    [InlineData('P', 100_000_000)]
+    [InlineData('B', 100_000_000)]
+    [InlineData('F', 100_000_000)]
+    [InlineData('Q', 60_000)]
+    [InlineData('p', 60_000)]
+    public async Task A_long_message_before_the_login_is_refused_without_waiting_for_its_body(char type, int length)
+    {
+        await using WireClient client = Connect();
+        await client.SendAsync(new Frames().Startup("md5"));
+        await client.ExpectAsync("R");
+        await client.SendAsync(new Frames().Raw((byte)type).Int32(length));
+        Assert.Equal("08P01", Assert.Single(await client.UntilClosedAsync()).SqlState);
+    }
+
     [Fact]
     public async Task Tls_carries_a_session_and_offers_channel_binding()
     {
