@@ -4,10 +4,12 @@
 // Invariants
 // 1. Between Begin and End exactly one frame is open; Abandon takes it back as if it had never been begun.
 // 2. Bytes reach the pipe in FlushAsync and nowhere else, so what a session wrote can wait for durability.
-// 3. The array shrinks back to its normal size after a large result; what it takes beyond is counted before it is allocated.
+// 3. An array beyond KeptSize is given back at the next flush, and an idle session keeps NormalSize (Trim). Rows beyond KeptSize and
+//    other frames beyond PooledSize are counted first. The latter may be refused only so late, because they can follow a commit.
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Picodata.Core;
@@ -19,14 +21,15 @@ namespace Picodata.PgWire;
 internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 {
     private const int NormalSize = 16 * 1024;
-    private const int KeptSize = 512 * 1024;
+    private const int KeptSize = 128 * 1024;
+    private const int PooledSize = 512 * 1024;
 
     private PipeWriter _pipe;
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(NormalSize);
     private int _length;
     private int _frame = -1;
 
-    /// <summary>Bytes of a large array, which is no pool's; 0 for one of the pool's.</summary>
+    /// <summary>Bytes of the array if it is counted, else 0.</summary>
     private int _counted;
 
     public FrameWriter(PipeWriter pipe) => _pipe = pipe;
@@ -198,6 +201,15 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
         }
     }
 
+    /// <summary>The session is going to wait for its client, and no flush is running.</summary>
+    public void Trim()
+    {
+        if (_length == 0)
+        {
+            Shrink(NormalSize);
+        }
+    }
+
     public void Dispose()
     {
         GiveBack();
@@ -205,9 +217,9 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
         _length = 0;
     }
 
-    private void Shrink()
+    private void Shrink(int most = KeptSize)
     {
-        if (_bytes.Length > KeptSize)
+        if (_bytes.Length > most)
         {
             GiveBack();
             _bytes = ArrayPool<byte>.Shared.Rent(NormalSize);
@@ -221,7 +233,8 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
             Memory.GiveBack(_counted);
             _counted = 0;
         }
-        else if (_bytes.Length > 0)
+
+        if (_bytes.Length is > 0 and <= PooledSize)
         {
             ArrayPool<byte>.Shared.Return(_bytes);
         }
@@ -246,9 +259,15 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
             throw new DbException(SqlStates.ProgramLimitExceeded, "a result row is too large to be sent");
         }
 
-        int counted = wanted > KeptSize ? (int)wanted : 0;
-        Memory.Take(counted);
-        byte[] larger = counted > 0 ? GC.AllocateUninitializedArray<byte>(counted) : ArrayPool<byte>.Shared.Rent((int)wanted);
+        int size = wanted > PooledSize ? (int)wanted : (int)BitOperations.RoundUpToPowerOf2((uint)wanted);
+        bool isRow = _frame >= 0 && _bytes[_frame] is (byte)'D' or (byte)'d';
+        int counted = size > (isRow ? KeptSize : PooledSize) ? size : 0;
+        if (counted > 0)
+        {
+            Memory.Take(counted);
+        }
+
+        byte[] larger = size > PooledSize ? GC.AllocateUninitializedArray<byte>(size) : ArrayPool<byte>.Shared.Rent(size);
         _bytes.AsSpan(0, _length).CopyTo(larger);
         GiveBack();
         _bytes = larger;

@@ -5,6 +5,9 @@ namespace Picodata.PgWire;
 /// <summary>Strings of the few statement and portal names that a client repeats, so that a Bind makes no string. Thread-safe.</summary>
 internal sealed class NameCache(TypeContext types)
 {
+    /// <summary>No share counts the entries, so a longer name is not kept.</summary>
+    public const int LongestKept = 128;
+
     private const int Size = 32;
 
     private readonly Entry?[] _entries = new Entry?[Size];
@@ -16,7 +19,7 @@ internal sealed class NameCache(TypeContext types)
             return "";
         }
 
-        if (!types.Encoding.IsUtf8)
+        if (!types.Encoding.IsUtf8 || bytes.Length > LongestKept)
         {
             return types.Encoding.Decode(bytes);
         }

@@ -15,13 +15,15 @@ namespace Picodata.PgWire;
 /// </summary>
 public sealed class PgConnectionService
 {
+    private const string TooManyLogins = "too many connections are logging in at the same time: connect again";
+
     private readonly ConcurrentDictionary<PgConnection, Task> _connections = new();
     private readonly ConcurrentDictionary<int, PgConnection> _sessions = new();
     private readonly ConcurrentDictionary<PgConnection, bool> _slots = new();
 
     /// <summary>Resumed sessions, by the cancel keys that their clients have of earlier ones.</summary>
     private readonly ConcurrentDictionary<string, PgConnection> _resumed = new(StringComparer.Ordinal);
-    private readonly PendingLogins _pending;
+    private readonly ConnectionsByAddress<PgConnection> _pending = new();
     private int _taken;
     private volatile bool _closing;
     private volatile TlsAcceptor? tls;
@@ -32,7 +34,6 @@ public sealed class PgConnectionService
     /// <param name="logger">Where refused log-ins and internal errors are noted; never statement text or secrets.</param>
     public PgConnectionService(ISqlEngine engine, PgWireOptions options, TimeProvider time, ILogger logger)
     {
-        _pending = new PendingLogins(options.MaxPendingLogins);
         Engine = engine;
         Options = options;
         Time = time;
@@ -60,7 +61,8 @@ public sealed class PgConnectionService
     public async Task RunAsync(ConnectionContext connection)
     {
         var served = new PgConnection(this, connection);
-        _pending.Add(served, connection.RemoteEndPoint)?.Terminate(new DbException(SqlStates.TooManyConnections, "sorry, too many clients already"));
+        _pending.Add(served, connection.RemoteEndPoint, Math.Max(Options.MaxPendingLogins, Engine.LoginsAtOnce))?.Terminate(
+            new DbException(SqlStates.TooManyConnections, "sorry, too many clients already", hint: TooManyLogins));
         VanishedClients.Watch(connection);
 
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

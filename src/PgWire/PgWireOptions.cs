@@ -23,7 +23,10 @@ public sealed record PgWireOptions
     /// <summary>Time from accept to the end of authentication, TLS included.</summary>
     public TimeSpan LoginTimeLimit { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Connections that have not logged in yet, at a time; surplus is closed with 53300.</summary>
+    /// <summary>
+    /// Connections that have not logged in yet, at a time; surplus is closed with 53300.
+    /// A higher <see cref="Sql.ISqlEngine.LoginsAtOnce"/> replaces it.
+    /// </summary>
     public int MaxPendingLogins { get; init; } = 500;
 
     /// <summary>How long a statement may still run after its client closed the connection.</summary>

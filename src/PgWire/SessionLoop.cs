@@ -140,9 +140,13 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Most waits have nothing to flush and no time limit, and so need no async frame of their own.</summary>
     private ValueTask WaitAsync() => writer.Pending == 0 && session.IdleTimeLimit <= TimeSpan.Zero ? FillAsync() : FlushAndWaitAsync();
 
-    private ValueTask FillAsync() => Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
-        : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
-        : ListenAsync();
+    private ValueTask FillAsync()
+    {
+        writer.Trim();
+        return Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
+            : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
+            : ListenAsync();
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask FlushAndWaitAsync()
@@ -195,6 +199,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             {
                 RestingNotes?.WriteCancel(writer);
                 await NotifyAsync().ConfigureAwait(false);
+                writer.Trim();
             }
         }
         finally

@@ -13,8 +13,10 @@ internal sealed class HomeMessages(PipeWriter toClient)
 {
     public const int HeadBytes = 5;
 
-    private readonly ArrayBufferWriter<byte> note = new();
+    private const int KeptNoteBytes = 16 << 10;
+
     private readonly byte[] head = new byte[HeadBytes];
+    private ArrayBufferWriter<byte> note = new();
     private volatile SessionRest? lastRest;
 
     /// <summary>The present message is for the client.</summary>
@@ -98,6 +100,7 @@ internal sealed class HomeMessages(PipeWriter toClient)
             {
                 lastRest = SessionNotes.Read(note.WrittenSpan, lastRest, Statements);
                 note.ResetWrittenCount();
+                note = note.Capacity > KeptNoteBytes ? new ArrayBufferWriter<byte>() : note;
             }
         }
     }

@@ -31,7 +31,7 @@ internal sealed class SessionNotes
     private readonly byte[] cancelKey;
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
 
-    /// <summary>The statements that the other instance has, with the lengths of their texts.</summary>
+    /// <summary>The statements that the other instance has, with the lengths of their names and texts.</summary>
     private readonly Dictionary<string, int> told = new(StringComparer.Ordinal);
 
     private readonly long key = NewKey();
@@ -45,7 +45,7 @@ internal sealed class SessionNotes
     {
         (this.session, this.cancelKey) = (session, cancelKey);
         session.DirectKey = key;
-        session.WatchStatements(changed);
+        session.WatchStatements(NoteChange);
         session.WatchCancels(_ => cancelled.TrySetResult());
     }
 
@@ -164,6 +164,9 @@ internal sealed class SessionNotes
         (toldProfile, toldCancelKey, toldState, ResumableAt) = (profile, cancelKey, now, state is null ? null : read);
     }
 
+    /// <summary>No note is written during a transaction, so a name that comes and goes in it must leave nothing behind.</summary>
+    private void NoteChange(string name, bool exists) => _ = exists || told.ContainsKey(name) ? changed.Add(name) : changed.Remove(name);
+
     private void WriteStatements(FrameWriter writer, byte[]? profile)
     {
         if (!ReferenceEquals(profile, toldProfile))
@@ -183,10 +186,12 @@ internal sealed class SessionNotes
             {
                 bool wasTold = told.Remove(name, out int length);
                 toldCharacters -= length;
-                StatementText? text = told.Count < MostStatements && toldCharacters < MostCharacters ? session.TextOf(name) : null;
+                StatementText? text = told.Count < MostStatements && toldCharacters + name.Length < MostCharacters
+                    ? session.TextOf(name)
+                    : null;
                 if (text is not null)
                 {
-                    toldCharacters += told[name] = text.Text.Sql.Length;
+                    toldCharacters += told[name] = name.Length + text.Text.Sql.Length;
                 }
 
                 if (text is not null || wasTold)

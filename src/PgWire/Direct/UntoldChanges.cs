@@ -9,7 +9,7 @@ namespace Picodata.PgWire;
 internal sealed class UntoldChanges
 {
     /// <summary>Their texts count in nobody's memory, so the next one is prepared at the home.</summary>
-    private const int MostStatements = 256, MostCharacters = 1 << 20;
+    private const int MostStatements = 256, MostCharacters = 64 << 10;
 
     private readonly Dictionary<string, UntoldStatement> statements = [];
 
@@ -18,7 +18,7 @@ internal sealed class UntoldChanges
 
     private SessionChange? change;
 
-    /// <summary>Of the named statements.</summary>
+    /// <summary>The sum of <see cref="SizeOf"/> for the named statements.</summary>
     private int characters;
 
     public bool IsEmpty => change is null && statements.Count + closed.Count == 0;
@@ -47,13 +47,13 @@ internal sealed class UntoldChanges
         foreach (string name in round.Closed)
         {
             _ = statements.Remove(name, out UntoldStatement own) || closed.Add(name);
-            characters -= own.Text?.Sql.Length ?? 0;
+            characters -= SizeOf(name, own);
         }
 
         if (round.Named is var (named, text) && reply.Description.Length > 0)
         {
             statements[named] = new UntoldStatement(text with { Shape = reply.Shape }, reply.Description);
-            characters += text.Sql.Length;
+            characters += SizeOf(named, statements[named]);
         }
 
         if (UnnamedAfter(round, reply) is { } unnamed)
@@ -92,6 +92,10 @@ internal sealed class UntoldChanges
         (SessionChange? taken, change) = (change, null);
         return taken;
     }
+
+    /// <summary>In characters of two bytes.</summary>
+    private static int SizeOf(string name, UntoldStatement statement) =>
+        statement.Text is { } text ? name.Length + text.Sql.Length + (statement.Description.Length / sizeof(char)) : 0;
 
     private void Clear()
     {

@@ -32,7 +32,7 @@ internal sealed class TraceChoice(double ratio)
     public void Parsed(string statement, ReadOnlySpan<char> sql)
     {
         parsed.Remove(statement);
-        if (ParentIn(sql) is { } parent)
+        if (statement.Length <= NameCache.LongestKept && ParentIn(sql) is { } parent)
         {
             if (parsed.Count >= MostWaiting)
             {

@@ -106,7 +106,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public void Abandon() => session.Abandon();
 
-    public IReadOnlyList<Notification> TakeNotifications() => session.TakeNotifications();
+    public IEnumerable<Notification> TakeNotifications() => session.TakeNotifications();
 
     public void SetTerminator(Action<DbException> terminate) => session.SetTerminator(terminate);
 
@@ -131,7 +131,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public void WatchCancels(Action<bool> missed) => session.WatchCancels(missed);
 
-    public void WatchStatements(HashSet<string> changed) => session.WatchStatements(changed);
+    public void WatchStatements(Action<string, bool> changed) => session.WatchStatements(changed);
 
     public ValueTask DisposeAsync()
     {

@@ -1,11 +1,13 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Picodata.Core;
 using Picodata.PluginHost;
 
 namespace Picodata.Server;
@@ -18,6 +20,10 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
 {
     private const string Good = """{"status":"ok"}""";
 
+    /// <summary>As for log-ins in progress. Kestrel would buffer 1 MiB for each of any number of connections.</summary>
+    private const int LeastConnections = 500, MostUnreadBytes = 64 << 10;
+
+    private readonly ConnectionsByAddress<ConnectionContext> connections = new();
     private volatile bool hasStarted;
 
     /// <summary>Clients are served; false before and behind that.</summary>
@@ -30,12 +36,13 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
         ServerTls? tls = config.HttpTls is { } files ? new ServerTls(files, instance.Reloading, "HTTPS") : null;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.MaxReadBufferSize = MostUnreadBytes).ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Listen(ListenAddress.Of(listen.Host, listen.Port), options =>
             {
                 options.Protocols = HttpProtocols.Http1;
+                options.Use(next => connection => ServeAsync(connection, next));
                 tls?.Protect(options);
             });
         });
@@ -53,6 +60,19 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
         {
             await door.DisposeAsync();
             throw ListenAddress.Refused(listen, "http", taken);
+        }
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        connections.Add(connection, connection.RemoteEndPoint, Math.Max(LeastConnections, instance.Sessions.LoginsAtOnce))?.Abort();
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            connections.Remove(connection);
         }
     }
 

@@ -10,9 +10,13 @@ namespace Picodata.Server;
 internal sealed class SwitchedEngine : ISqlEngine
 {
     private volatile Serving? current;
+    private volatile int formerLoginsAtOnce;
 
     /// <summary>The engine in charge, or null.</summary>
     public ISqlEngine? Current => current?.Engine;
+
+    /// <summary>Connections wait during a change of the role, so the last engine's number holds until the next one serves.</summary>
+    public int LoginsAtOnce => Current?.LoginsAtOnce ?? formerLoginsAtOnce;
 
     private Serving Now => current ?? throw new DbException(
         SqlStates.CannotConnectNow, "the instance cannot run SQL sessions right now",
@@ -22,7 +26,11 @@ internal sealed class SwitchedEngine : ISqlEngine
 
     public void Serve(ISqlEngine engine, bool isReplica) => current = new Serving(engine, isReplica);
 
-    public void Stop() => current = null;
+    public void Stop()
+    {
+        formerLoginsAtOnce = LoginsAtOnce;
+        current = null;
+    }
 
     public AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default) => Engine.GetAuthentication(user, origin);
 

@@ -141,8 +141,11 @@ public interface ISqlSession : IAsyncDisposable
     /// <summary>Completes when <see cref="TakeNotifications"/> may have some. Null in a transaction, and while the session listens on no channel.</summary>
     Task? NotificationsArrive => null;
 
-    /// <summary>The notifications that wait for the client, oldest first; none in a transaction. Asked between the other calls.</summary>
-    IReadOnlyList<Notification> TakeNotifications() => [];
+    /// <summary>
+    /// The notifications that wait for the client, oldest first; none in a transaction. Asked between the other calls.
+    /// Each one leaves the queue when it is enumerated.
+    /// </summary>
+    IEnumerable<Notification> TakeNotifications() => [];
 
     /// <summary>
     /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>); null when its statements cannot be direct ones.
@@ -206,8 +209,8 @@ public interface ISqlSession : IAsyncDisposable
     {
     }
 
-    /// <summary>From here on the names of prepared statements that come or go are added to the set. The caller empties it between the calls.</summary>
-    void WatchStatements(HashSet<string> changed)
+    /// <summary>From here on the action gets the name of each prepared statement that comes (true) or goes (false).</summary>
+    void WatchStatements(Action<string, bool> changed)
     {
     }
 
@@ -256,6 +259,9 @@ public readonly record struct LoginOrigin(string? Address, bool IsHttp = false, 
 /// <summary>The SQL engine over one database: makes sessions, knows the users.</summary>
 public interface ISqlEngine : IAsyncDisposable
 {
+    /// <summary>The connections that may be logging in at the same time. Never waits, and never throws.</summary>
+    int LoginsAtOnce { get; }
+
     AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default);
 
     /// <summary>Judges the password itself, as <see cref="JudgeAsync"/> does; 57P03 if the LDAP server gives no verdict.</summary>

@@ -8,8 +8,8 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
 {
     private readonly Dictionary<string, PreparedStatement> byName = new(StringComparer.Ordinal);
 
-    /// <summary>Gets the names that come and go; null when nobody wants to know.</summary>
-    public HashSet<string>? Changed { get; set; }
+    /// <summary>Gets each name that comes (true) or goes (false); null when nobody wants to know.</summary>
+    public Action<string, bool>? Changed { get; set; }
 
     public int Count => byName.Count;
 
@@ -25,7 +25,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
         Remove(statement.Name);
         statement.Keep(memory);
         byName.Add(statement.Name, statement);
-        Changed?.Add(statement.Name);
+        Changed?.Invoke(statement.Name, true);
         counts?.Count(SqlEvent.StatementOpened);
     }
 
@@ -37,7 +37,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
         }
 
         statement.Release(memory);
-        Changed?.Add(name);
+        Changed?.Invoke(name, false);
         counts?.Count(SqlEvent.StatementClosed);
         return true;
     }
@@ -47,10 +47,10 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
         foreach (PreparedStatement statement in byName.Values)
         {
             statement.Release(memory);
+            Changed?.Invoke(statement.Name, false);
         }
 
         counts?.Count(SqlEvent.StatementClosed, byName.Count);
-        Changed?.UnionWith(byName.Keys);
         byName.Clear();
     }
 }

@@ -62,7 +62,8 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     /// <summary>A cursor's text is its whole script, of which it keeps only one statement's tree.</summary>
     public bool IsOfCursor { get; init; }
 
-    public long Bytes => LeastBytes + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
+    public long Bytes =>
+        LeastBytes + ((long)sizeof(char) * Name.Length) + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
 
     public StatementName NameInStatistics(string tag) => Planned.Plan is { } plan && StatementKinds.IsData(Planned.Statement)
         ? plan.Plan.Name ??= StatementName.OfText(Text, 0, Planned.Statement.ParameterCount)

@@ -29,6 +29,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         authenticator = new Authenticator(this, options.LoginSecret ?? secret);
         var planBudget = new PlanBudget(options.ClientMemory);
         Plans = new PlanCaches(planBudget, options.Counters.For(0));
+
+        // One transaction can send half of the clients' memory.
+        Notifications = new NotificationHub(options.ClientMemory.Limit / 4 * 3);
         Direct = new DirectSessions(this);
         var ids = new Functions.TransactionIds(time);
         Named = new NamedTransactions(database, AdvisoryLocks, ids);
@@ -44,6 +47,8 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     public DirectSessions Direct { get; }
 
     internal NamedTransactions Named { get; }
+
+    internal NotificationHub Notifications { get; }
 
     internal Database Database { get; }
 
@@ -85,6 +90,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     /// <summary>All objects of the newest committed catalog.</summary>
     public IReadOnlyList<CatalogObject> CatalogObjects => CatalogListing.Of(State);
+
+    /// <inheritdoc/>
+    public int LoginsAtOnce => Parameters.LoginsAtOnce;
 
     /// <summary>The value of a parameter of ALTER SYSTEM.</summary>
     public Datum Parameter(string name) => State.Config[name];

@@ -34,7 +34,7 @@ public sealed partial class SqlSession
     public void WatchCancels(Action<bool> missed) => work.WatchCancels(missed);
 
     /// <inheritdoc/>
-    public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);
+    public void WatchStatements(Action<string, bool> changed) => Handover.WatchStatements(changed);
 
     /// <inheritdoc/>
     public SessionState? StateWith(int knownStatements) => Handover.StateWith(knownStatements);

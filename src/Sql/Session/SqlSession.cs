@@ -84,7 +84,7 @@ public sealed partial class SqlSession : ISqlSession
     public void SetStartupParameter(string name, string value) => settings.SetStartup(name, value);
 
     /// <inheritdoc/>
-    public IReadOnlyList<Notification> TakeNotifications() => transaction.HasBegun ? [] : transaction.Channels.Take();
+    public IEnumerable<Notification> TakeNotifications() => transaction.HasBegun ? [] : transaction.Channels.Take();
 
     /// <inheritdoc/>
     public void Fail() => parts.Undo.Abort();

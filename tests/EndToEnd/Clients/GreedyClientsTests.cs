@@ -1,6 +1,8 @@
 using System.Data;
 using System.Diagnostics;
+using System.Net.Sockets;
 using Npgsql;
+using Picodata.EndToEnd.Watching;
 using Picodata.Peers;
 using Xunit;
 
@@ -35,7 +37,7 @@ public sealed class GreedyClientsTests : IDisposable
             {
                 clients.Add(await RawClient.ConnectAsync(instance, CancellationToken.None));
                 await clients[^1].LogInAsync("bob", Password, CancellationToken.None);
-                await clients[^1].QueryAsync("SELECT version()", CancellationToken.None);
+                await clients[^1].QueryAsync("SELECT version(), repeat('x', 30000)", CancellationToken.None);
             }
 
             Assert.Equal(10_000L, await instance.ScalarAsync("SELECT count(*) FROM pg_stat_activity WHERE usename = 'bob'"));
@@ -44,6 +46,59 @@ public sealed class GreedyClientsTests : IDisposable
         finally
         {
             clients.ForEach(client => client.Dispose());
+        }
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task All_clients_of_max_connections_can_connect_before_the_first_logs_in()
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", "2304M");
+        await instance.ScalarAsync($"CREATE USER bob PASSWORD '{Password}' USING md5");
+        List<RawClient> clients = [];
+        try
+        {
+            while (clients.Count < 990)
+            {
+                clients.Add(await RawClient.ConnectAsync(instance, CancellationToken.None));
+            }
+
+            // The server has accepted all of them when the last one is logged in.
+            foreach (RawClient client in Enumerable.Reverse(clients))
+            {
+                await client.LogInAsync("bob", Password, CancellationToken.None);
+            }
+
+            Assert.Equal(990L, await instance.ScalarAsync("SELECT count(*) FROM pg_stat_activity WHERE usename = 'bob'"));
+        }
+        finally
+        {
+            clients.ForEach(client => client.Dispose());
+        }
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task A_crowd_at_the_http_port_loses_its_oldest_connections()
+    {
+        int port = Ports.Next();
+        using InstanceProcess instance = await InstanceProcess.StartAsync(
+            directory.Sub("i1"), [.. Scraped.Listen($"127.0.0.1:{port}"), "--memory-limit", $"{LimitMebibytes}M"]);
+        List<TcpClient> crowd = [];
+        try
+        {
+            while (crowd.Count < 600)
+            {
+                crowd.Add(new TcpClient());
+                await crowd[^1].ConnectAsync("127.0.0.1", port);
+            }
+
+            await Poll.UntilAsync(() => crowd.Count(one => one.Client.Poll(0, SelectMode.SelectRead)) == 100, "100 are closed", 20);
+            Assert.NotEmpty((await Scraped.FromAsync($"127.0.0.1:{port}")).Types);
+        }
+        finally
+        {
+            crowd.ForEach(one => one.Dispose());
         }
     }
 

@@ -25,6 +25,8 @@ internal sealed class FakeEngine : ISqlEngine
     /// <summary>Of all sessions.</summary>
     public MemoryShare Memory { get; set; } = MemoryShare.Free;
 
+    public int LoginsAtOnce { get; set; }
+
     public List<(string User, bool Succeeded)> Attempts { get; } = [];
 
     /// <summary>Called while a session is being opened.</summary>

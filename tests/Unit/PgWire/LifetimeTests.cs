@@ -106,6 +106,25 @@ public sealed class LifetimeTests
     }
 
     [Fact]
+    public async Task The_limit_of_logins_follows_the_engine_and_outlasts_a_change_of_role()
+    {
+        var switched = new Picodata.Server.SwitchedEngine();
+        PgConnectionService service = WireClient.Service(switched, Trusting with { MaxPendingLogins = 1 });
+        _engine.LoginsAtOnce = 2;
+        switched.Serve(_engine, isReplica: true);
+        switched.Stop();
+        await using WireClient first = WireClient.Connect(service);
+        await using WireClient second = WireClient.Connect(service);
+        await using WireClient third = WireClient.Connect(service);
+        Assert.Equal("53300", Assert.Single(await first.UntilClosedAsync()).SqlState);
+
+        switched.Serve(_engine, isReplica: false);
+        await second.AskAsync(new Frames().Startup("u"));
+        await third.AskAsync(new Frames().Startup("u"));
+        Assert.Equal(2, service.ConnectionCount);
+    }
+
+    [Fact]
     public async Task Long_messages_are_counted_before_they_are_kept_and_given_back()
     {
         _engine.Memory = new MemoryShare("all clients", 4 << 20);

@@ -96,7 +96,7 @@ internal sealed class DirectHandover(
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
         sequences.NoteDraws(taken, pending);
 
-    public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
+    public void WatchStatements(Action<string, bool> changed) => statements.Changed = changed;
 
     public SessionState? StateWith(int knownStatements)
     {

@@ -5,6 +5,9 @@ namespace Picodata.Sql;
 /// <summary>Applies the parameters of ALTER SYSTEM that govern this instance. They take effect without a restart.</summary>
 internal sealed class EngineParameters(Database database, SqlEngineOptions options, CommittedCatalog committed)
 {
+    /// <summary>The allowance for a connection that has not logged in: its buffers, its start-up packet and its TLS session.</summary>
+    private const int BytesOfLogin = 128 << 10;
+
     /// <summary>The options that the instance started with. They apply to parameters that are at their defaults.</summary>
     private readonly StorageOptions initial = database.Options;
 
@@ -17,6 +20,11 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     public TimeSpan StatementTimeout { get; private set; }
 
     public long MaxConnections => committed.State.Config.Integer("max_connections");
+
+    /// <summary>All clients reconnect together after a failover. Their log-ins may take a quarter of the clients' memory again.</summary>
+    public int LoginsAtOnce => (int)Math.Min(
+        committed.Loaded.Config.Integer("max_connections"),
+        options.ClientMemory.Limit == 0 ? int.MaxValue : options.ClientMemory.Limit / 4 / BytesOfLogin);
 
     /// <summary>Puts the stored parameters into effect.</summary>
     public void Apply()

@@ -6,16 +6,25 @@ namespace Picodata.Sql;
 /// <param name="terminate">Ends the session's connection; it must not wait.</param>
 internal sealed class Listener(Action<DbException> terminate)
 {
-    /// <summary>Who has more waiting when another transaction's come is disconnected. One transaction may bring more: its sender has had room for it.</summary>
+    /// <summary>
+    /// A listener with more waiting is disconnected when the next transaction's notifications come.
+    /// One transaction may bring more, because its sender had room for them.
+    /// </summary>
     public const long MostBytes = 16 << 20;
 
+    private const int KeptPlaces = 1024;
+
     private readonly Lock gate = new();
-    private List<Notification> waiting = [];
+    private readonly Queue<NotificationBacklog.Entry> queue = [];
     private TaskCompletionSource? arrival;
-    private long waitingBytes;
+    private long waitingBytes, heldBytes;
     private bool isEnded;
 
+    /// <summary>The size of the notifications that the session has not begun to send.</summary>
     public long WaitingBytes => Volatile.Read(ref waitingBytes);
+
+    /// <summary>The size of the whole queue, with the notifications that are being sent.</summary>
+    public long HeldBytes => Volatile.Read(ref heldBytes);
 
     /// <summary>Completes when something waits.</summary>
     public Task Arrival
@@ -24,26 +33,26 @@ internal sealed class Listener(Action<DbException> terminate)
         {
             lock (gate)
             {
-                return waiting.Count > 0 ? Task.CompletedTask : (arrival ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                return queue.Count > 0 ? Task.CompletedTask : (arrival ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
         }
     }
 
-    public void Put(IEnumerable<Notification> notifications)
+    public void Put(IEnumerable<NotificationBacklog.Entry> entries)
     {
         if (WaitingBytes > MostBytes)
         {
-            End(new DbException(
-                SqlStates.ProgramLimitExceeded, "terminating connection because too many notifications are queued for it", $"More than {MostBytes >> 20} MiB of them were not read.",
-                "a listener must read from its connection, and must not stay in a transaction"));
+            EndAsSlow($"More than {MostBytes >> 20} MiB of them were not read.");
         }
 
         lock (gate)
         {
-            foreach (Notification notification in isEnded ? [] : notifications)
+            foreach (NotificationBacklog.Entry entry in isEnded ? [] : entries)
             {
-                waiting.Add(notification);
-                waitingBytes += notification.Bytes;
+                entry.Hold();
+                queue.Enqueue(entry);
+                waitingBytes += entry.Notification.Bytes;
+                heldBytes += entry.Notification.Bytes;
             }
 
             arrival?.SetResult();
@@ -51,31 +60,72 @@ internal sealed class Listener(Action<DbException> terminate)
         }
     }
 
-    /// <summary>All that waits, oldest first.</summary>
-    public List<Notification> Take()
+    /// <summary>
+    /// All that waits now, oldest first. Each notification stays in the queue until it is enumerated, so a client that stops reading
+    /// holds no uncounted memory.
+    /// </summary>
+    public IEnumerable<Notification> Take()
     {
+        int count;
         lock (gate)
         {
-            List<Notification> taken = waiting;
-            (waiting, waitingBytes) = ([], 0);
-            return taken;
+            (count, waitingBytes) = (queue.Count, 0);
+        }
+
+        for (; count > 0 && TakeNext() is { } next; count--)
+        {
+            yield return next;
         }
     }
 
-    /// <summary>Nothing waits any more, nothing more is taken, and the client is told why.</summary>
+    public void EndAsSlow(string detail) => End(new DbException(
+        SqlStates.ProgramLimitExceeded, "terminating connection because too many notifications are queued for it", detail,
+        "a listener must read from its connection, and must not stay in a transaction"));
+
+    /// <summary>Closes the queue, and tells the client why.</summary>
     public void End(DbException reason)
+    {
+        if (Close())
+        {
+            // ending a connection cancels its statement, which is no work for the hub's lock
+            ThreadPool.UnsafeQueueUserWorkItem(terminate, reason, preferLocal: false);
+        }
+    }
+
+    /// <summary>Empties the queue, which takes nothing more. Returns false when it was closed before.</summary>
+    public bool Close()
     {
         lock (gate)
         {
-            if (isEnded)
+            bool wasOpen = !isEnded;
+            while (queue.TryDequeue(out NotificationBacklog.Entry? entry))
             {
-                return;
+                entry.Release();
             }
 
-            (isEnded, waiting, waitingBytes) = (true, [], 0);
+            queue.TrimExcess();
+            (isEnded, waitingBytes, heldBytes) = (true, 0, 0);
+            return wasOpen;
         }
+    }
 
-        // ending a connection cancels its statement, which is no work for the hub's lock
-        ThreadPool.UnsafeQueueUserWorkItem(terminate, reason, preferLocal: false);
+    private Notification? TakeNext()
+    {
+        lock (gate)
+        {
+            if (!queue.TryDequeue(out NotificationBacklog.Entry? entry))
+            {
+                return null;
+            }
+
+            entry.Release();
+            heldBytes -= entry.Notification.Bytes;
+            if (queue.Capacity > KeptPlaces && queue.Count < queue.Capacity / 4)
+            {
+                queue.TrimExcess();
+            }
+
+            return entry.Notification;
+        }
     }
 }

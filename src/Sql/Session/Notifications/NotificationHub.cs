@@ -20,11 +20,16 @@ public sealed record Notification(int ProcessId, string Channel, string Payload)
 ///    unknown, is disconnected.
 /// 4. No sender waits for a listener.
 /// </summary>
-internal sealed class NotificationHub
+/// <param name="mostBytes">For the queues of all listeners together; 0 for no limit.</param>
+internal sealed class NotificationHub(long mostBytes = 0)
 {
     private readonly Lock committing = new(), gate = new();
+    private readonly NotificationBacklog backlog = new();
     private readonly Queue<Batch> line = [];
     private readonly Dictionary<(uint Database, string Channel), HashSet<Listener>> listeners = [];
+
+    /// <summary>The memory of all listeners' queues.</summary>
+    public long QueuedBytes => backlog.Bytes;
 
     /// <summary>The share of its limit that the listener who is furthest behind has waiting, from 0 to 1.</summary>
     public double Usage
@@ -111,11 +116,15 @@ internal sealed class NotificationHub
             }
         }
 
+        NotificationBacklog.Entry[] entries = wanted.Count == 0
+            ? []
+            : Array.ConvertAll(batch.Notifications, notification => new NotificationBacklog.Entry(backlog, notification));
         foreach ((Listener listener, HashSet<string> channels) in wanted)
         {
             if (batch.Outcome == CommitOutcome.Durable)
             {
-                listener.Put(batch.Notifications.Where(notification => channels.Contains(notification.Channel)));
+                listener.Put(entries.Where(entry => channels.Contains(entry.Notification.Channel)));
+                KeepLimit();
             }
             else
             {
@@ -123,6 +132,21 @@ internal sealed class NotificationHub
                     SqlStates.AdminShutdown, "terminating connection because it may have missed a notification",
                     "It is not known whether the transaction that sent it was committed.", "reconnect, run LISTEN, and check the tables for missed changes"));
             }
+        }
+    }
+
+    /// <summary>Disconnects the listeners with the longest queues until the rest fit.</summary>
+    private void KeepLimit()
+    {
+        if (mostBytes == 0 || backlog.Bytes <= mostBytes)
+        {
+            return;
+        }
+
+        IEnumerable<Listener> longestFirst = listeners.Values.SelectMany(all => all).Distinct().OrderByDescending(one => one.HeldBytes);
+        foreach (Listener listener in longestFirst.TakeWhile(one => backlog.Bytes > mostBytes && one.HeldBytes > 0))
+        {
+            listener.EndAsSlow($"All listeners together had more than {mostBytes >> 20} MiB of them queued, and this one had the most.");
         }
     }
 

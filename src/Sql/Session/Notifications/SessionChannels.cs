@@ -117,12 +117,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
     }
 
     /// <summary>What waits on the channels that it still listens on, oldest first.</summary>
-    public List<Notification> Take()
-    {
-        List<Notification> taken = listener?.Take() ?? [];
-        taken.RemoveAll(notification => !databaseOf.ContainsKey(notification.Channel));
-        return taken;
-    }
+    public IEnumerable<Notification> Take() => listener?.Take().Where(notification => databaseOf.ContainsKey(notification.Channel)) ?? [];
 
     /// <summary>The session ends.</summary>
     public void Close()
@@ -164,6 +159,7 @@ internal sealed class SessionChannels(NotificationHub hub, MemoryShare memory, A
 
         if (databaseOf.Count == 0)
         {
+            listener?.Close();
             listener = null;
         }
     }

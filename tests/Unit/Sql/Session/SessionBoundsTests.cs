@@ -146,6 +146,19 @@ public sealed class SessionBoundsTests
         }
     }
 
+    [Fact]
+    public async Task Logins_at_once_follow_max_connections_as_far_as_the_memory_allows()
+    {
+        var large = new MemoryShare("all clients", 1 << 30);
+        await using SqlBench bench = await SqlBench.OpenAsync(settle: options => options with { ClientMemory = large });
+        await using var admin = new SqlClient(bench.Session("admin"));
+        Assert.Equal(1000, bench.Engine.LoginsAtOnce);
+        await admin.RunAsync("alter system set max_connections = 1500");
+        Assert.Equal(1500, bench.Engine.LoginsAtOnce);
+        await admin.RunAsync("alter system set max_connections = 10000");
+        Assert.Equal(2048, bench.Engine.LoginsAtOnce);
+    }
+
     private static async Task<string> StateAsync(SqlClient client, string sql) =>
         (await Assert.ThrowsAsync<DbException>(() => client.RunAsync(sql))).SqlState;
 }

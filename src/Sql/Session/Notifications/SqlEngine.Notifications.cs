@@ -1,6 +1,0 @@
-namespace Picodata.Sql;
-
-public sealed partial class SqlEngine
-{
-    internal NotificationHub Notifications { get; } = new();
-}
