@@ -16,6 +16,9 @@ internal sealed class BranchFrames(Stream stream)
 
     public ReadOnlyMemory<byte> Body => reader.Body;
 
+    /// <summary>The most bytes that were sent at once, or came in one reply. Both ends keep buffers of about this size.</summary>
+    public int LargestBytes { get; private set; }
+
     /// <summary>Begins a frame behind those that are not sent yet; its body is written next.</summary>
     public MsgPackWriter Open(BranchCall kind)
     {
@@ -29,6 +32,7 @@ internal sealed class BranchFrames(Stream stream)
     public async ValueTask SendAsync(CancellationToken cancel)
     {
         Close();
+        LargestBytes = Math.Max(LargestBytes, outgoing.Length);
         await stream.WriteAsync(outgoing.WrittenMemory, cancel).ConfigureAwait(false);
         await stream.FlushAsync(cancel).ConfigureAwait(false);
         outgoing.Clear();
@@ -78,6 +82,7 @@ internal sealed class BranchFrames(Stream stream)
     /// <summary>What DONE says; the error of FAILED is thrown.</summary>
     public BranchReply Reply()
     {
+        LargestBytes = Math.Max(LargestBytes, Body.Length);
         var body = new MsgPackReader(Body.Span);
         if (Kind == BranchCall.Done)
             return new BranchReply(body.ReadInt64(), body.ReadInt64(), body.ReadInt64(), Body[body.Position..]);

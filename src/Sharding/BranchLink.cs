@@ -24,6 +24,9 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
 
     public long Epoch => epoch;
 
+    /// <inheritdoc cref="BranchFrames.LargestBytes"/>
+    public int LargestBytes => frames.LargestBytes;
+
     /// <summary>False when the stream is known to have ended.</summary>
     public bool IsAlive => end is null && !frames.ReadAhead(keepsBody: false, CancellationToken.None).IsCompleted;
 

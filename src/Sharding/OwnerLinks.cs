@@ -13,6 +13,9 @@ internal sealed class OwnerLinks
 {
     private const int MostIdle = 512, Attempts = 3;
 
+    /// <summary>No share counts the buffers of an idle stream, so only a few with large ones are kept.</summary>
+    private const int SmallBytes = 128 << 10, MostIdleLarge = 8;
+
     private readonly Lock gate = new();
     private readonly HashSet<BranchLink> open = [];
     private readonly Stack<BranchLink> idle = [];
@@ -72,7 +75,7 @@ internal sealed class OwnerLinks
     {
         lock (gate)
         {
-            if (link.Epoch == epoch && !link.IsOver && !isClosed && idle.Count < MostIdle)
+            if (link.Epoch == epoch && !link.IsOver && !isClosed && HasRoomFor(link))
             {
                 idle.Push(link);
                 return;
@@ -81,6 +84,10 @@ internal sealed class OwnerLinks
         }
         link.Close("the stream is no longer needed");
     }
+
+    /// <summary>Under the lock.</summary>
+    private bool HasRoomFor(BranchLink link) => idle.Count < MostIdle && (link.LargestBytes <= SmallBytes
+        || (link.LargestBytes <= FrameReader.KeptBuffer && idle.Count(other => other.LargestBytes > SmallBytes) < MostIdleLarge));
 
     /// <summary>Begins a new epoch, and returns it when the owner has ended the earlier ones.</summary>
     public async ValueTask<long> FenceAsync(CancellationToken cancel)

@@ -20,6 +20,11 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
 
     private readonly ConcurrentDictionary<uint, Known> tables = new();
 
+    /// <summary>Once the samples take so much memory, further tables are planned without one.</summary>
+    public long MostBytes { get; init; } = 32L << 20;
+
+    public long Bytes => tables.Sum(table => table.Value.Sample?.Bytes ?? 0);
+
     /// <summary>Rows of the whole table. Never waits.</summary>
     public long EstimateRows(uint spaceId, ShardMap map)
     {
@@ -50,9 +55,9 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
     public async Task AskAsync(uint spaceId, ShardMap map, bool isForced, CancellationToken cancel)
     {
         await PoolThread.Anew;
-        foreach ((uint id, _) in tables.Where(other => other.Value.AskedAt != 0 && coordinator.Time.GetElapsedTime(other.Value.AskedAt) > ForgottenAfter))
+        foreach ((uint id, _) in tables.Where(other => IsUnused(other.Key, other.Value)))
         {
-            Forget(id); // it may have been dropped
+            Forget(id);
         }
 
         Place? place = null;
@@ -78,22 +83,38 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
 
     private static List<byte[]> Split(ReadOnlyMemory<byte> tuples) => RowPages.Split(tuples.Span).ConvertAll(row => tuples[row].ToArray());
 
+    /// <summary>A table without a definition was dropped, unless its CREATE is still open. Such a table has no sample yet.</summary>
+    private bool IsUnused(uint spaceId, Known known) =>
+        (known.AskedAt != 0 && coordinator.Time.GetElapsedTime(known.AskedAt) > ForgottenAfter)
+        || (known.Sample?.Definition is not null && coordinator.Database.Schema.Space(spaceId) is null);
+
     /// <param name="scale">All buckets against those of the owner.</param>
     private async Task TakeAsync(Place place, uint spaceId, double scale, bool isForced)
     {
         Known known = tables.GetOrAdd(spaceId, static _ => new Known());
+        Interlocked.CompareExchange(ref known.AskedAt, coordinator.Time.GetTimestamp(), 0);
         SpaceDef? definition = coordinator.Database.Schema.Space(spaceId);
         BranchSample now = await place.AskAsync(branch => branch.SampleAsync(spaceId, 0)).ConfigureAwait(false);
         Volatile.Write(ref known.Rows, (long)(now.Rows * scale));
+        if (known.Sample is null && Bytes >= MostBytes)
+        {
+            return;
+        }
+
         if (isForced || known.Sample is not { } last || !ReferenceEquals(last.Definition, definition) || Math.Abs(now.Writes - last.Writes) >= LeastChanges + (last.Rows / 5))
         {
             List<byte[]> tuples = await place.AskAsync(async branch => Split((await branch.SampleAsync(spaceId, SampleRows).ConfigureAwait(false)).Tuples)).ConfigureAwait(false);
-            known.Sample = new Sample(definition, now.Rows, now.Writes, tuples);
+            known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, now.Rows, now.Writes, tuples);
         }
     }
 
     /// <param name="Rows">At the owner, as <paramref name="Writes"/>.</param>
-    private sealed record Sample(SpaceDef? Definition, long Rows, long Writes, List<byte[]> Tuples);
+    private sealed record Sample(SpaceDef? Definition, long Rows, long Writes, List<byte[]> Tuples)
+    {
+        private const int BytesOfArray = 40;
+
+        public long Bytes { get; } = Tuples.Sum(tuple => (long)tuple.Length + BytesOfArray);
+    }
 
     private sealed class Known
     {

@@ -151,7 +151,7 @@ internal sealed class ShardMap
 /// <summary>Maps as transactions see them (S1): always read from their rows, and parsed once. Thread-safe.</summary>
 internal sealed class ShardMaps(string home)
 {
-    private readonly System.Collections.Concurrent.ConcurrentDictionary<uint, (byte[] Row, ShardMap Map)> parsed = new();
+    private readonly SpaceCache<(byte[] Row, ShardMap Map)> parsed = new();
 
     /// <summary>The map of a table in the statement's view.</summary>
     public ShardMap Seen(Transaction transaction, SpreadTable table) =>
@@ -199,17 +199,22 @@ internal sealed class ShardMaps(string home)
     }
 
     /// <summary>The map of a table that anybody has read last; null before that.</summary>
-    public ShardMap? Last(uint spaceId) => parsed.TryGetValue(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
+    public ShardMap? Last(uint spaceId) => parsed.TryGet(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
 
-    private ShardMap? Find(Transaction transaction, uint spaceId, ReadOnlySpan<byte> key) =>
-        transaction.TryGet(SystemSpaces.Schema, 0, key, out ReadOnlySpan<byte> row) ? Parse(spaceId, row) : null;
+    private ShardMap? Find(Transaction transaction, uint spaceId, ReadOnlySpan<byte> key)
+    {
+        if (!transaction.TryGet(SystemSpaces.Schema, 0, key, out ReadOnlySpan<byte> row))
+            return null;
+        parsed.SweepIfDue(transaction, static reader => reader.Schema);
+        return Parse(spaceId, row);
+    }
 
     private ShardMap Parse(uint spaceId, ReadOnlySpan<byte> row)
     {
-        if (parsed.TryGetValue(spaceId, out (byte[] Row, ShardMap Map) known) && row.SequenceEqual(known.Row))
+        if (parsed.TryGet(spaceId, out (byte[] Row, ShardMap Map) known) && row.SequenceEqual(known.Row))
             return known.Map;
         ShardMap map = ShardMap.Read(row, home);
-        parsed[spaceId] = (row.ToArray(), map);
+        parsed.Put(spaceId, (row.ToArray(), map));
         return map;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     private readonly WatchedBlocks watched;
     private readonly WaitReporter waits;
     private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
-    private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
+    private readonly SpaceCache<(LeasePeriod Period, ShardMap? Map)> maps = new();
     private volatile Tuple<LeasePeriod, string[]>? owners;
 
     public DirectRows(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
@@ -93,13 +93,16 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     /// <summary>The map of a table in the copy of global rows; null when it has none. A change of it ends the period.</summary>
     public ShardMap? MapOf(uint spaceId, LeasePeriod period)
     {
-        if (maps.TryGetValue(spaceId, out (LeasePeriod Period, ShardMap? Map) known) && known.Period == period)
+        if (maps.TryGet(spaceId, out (LeasePeriod Period, ShardMap? Map) known) && known.Period == period)
         {
             return known.Map;
         }
 
         using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return (maps[spaceId] = (period, Others.Maps.Find(look, spaceId))).Map;
+        ShardMap? map = Others.Maps.Find(look, spaceId);
+        maps.SweepIfDue(Reign.Database, static database => database.Schema);
+        maps.Put(spaceId, (period, map));
+        return map;
     }
 
     /// <summary>This replicaset, and all others but the home that have buckets.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -19,18 +18,19 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     private readonly Lock gate = new();
 
     /// <summary>The tables that direct statements have used.</summary>
-    private readonly ConcurrentDictionary<uint, SpreadTable> tables = new();
+    private readonly SpaceCache<SpreadTable> tables = new();
 
-    private volatile Look now = new(new Entry([]), ImmutableDictionary<Guid, Entry>.Empty);
+    private volatile Look now = new(new Link(new Entry([]), 0), ImmutableDictionary<Guid, Entry>.Empty);
 
     public Look Now => now;
 
     /// <summary>From here on the buckets of this table are told apart.</summary>
     public void Learn(SpreadTable table)
     {
-        if (!tables.TryGetValue(table.SpaceId, out SpreadTable? known) || !ReferenceEquals(known, table))
+        if (!tables.TryGet(table.SpaceId, out SpreadTable? known) || !ReferenceEquals(known, table))
         {
-            tables[table.SpaceId] = table;
+            tables.SweepIfDue(database, static all => all.Schema);
+            tables.Put(table.SpaceId, table);
         }
     }
 
@@ -47,8 +47,9 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     {
         lock (gate)
         {
-            Entry added = now.Last.Next = new Entry(buckets) { PreparedAt = time.GetTimestamp(), Number = now.Last.Number + 1 };
-            now = new Look(added, now.Open.SetItem(id, added));
+            var added = new Entry(buckets) { PreparedAt = time.GetTimestamp() };
+            Link last = now.Last.Next = new Link(added, now.Last.Number + 1);
+            now = new Look(last, now.Open.SetItem(id, added));
             return added;
         }
     }
@@ -95,7 +96,7 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         named?.FirstOrDefault(table => table.SpaceId == spaceId);
 
     private SpreadTable? Learnt(uint spaceId) =>
-        tables.GetValueOrDefault(spaceId) is { } table
+        tables.TryGet(spaceId, out SpreadTable? table)
         && (table.Definition is null || ReferenceEquals(table.Definition, database.Schema.Space(spaceId)))
             ? table
             : null;
@@ -104,18 +105,10 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     /// <param name="buckets">Null for all.</param>
     public sealed class Entry(HashSet<(uint SpaceId, int Bucket)>? buckets)
     {
-        private volatile Entry? next;
-
         /// <summary>A timestamp. For a transaction of an earlier reign, it is the beginning of this one.</summary>
         public long PreparedAt { get; init; }
 
-        /// <summary>Counts the entries of this reign.</summary>
-        public long Number { get; init; }
-
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>The one that was prepared behind it.</summary>
-        public Entry? Next { get => next; set => next = value; }
 
         public bool WritesAnywhere => buckets is null;
 
@@ -128,12 +121,28 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
             scope.SpaceId == 0 ? written.Bucket == scope.Bucket || written.Bucket == AnyBucket : written.SpaceId == scope.SpaceId);
     }
 
+    /// <summary>
+    /// A place in the order of prepared transactions. It keeps all later ones in memory, so only a <see cref="Look"/> may hold it.
+    /// An <see cref="Entry"/> can wait for its decider for hours.
+    /// </summary>
+    /// <param name="number">Counts the entries of this reign.</param>
+    public sealed class Link(Entry entry, long number)
+    {
+        private volatile Link? next;
+
+        public Entry Entry => entry;
+
+        public long Number => number;
+
+        public Link? Next { get => next; set => next = value; }
+    }
+
     /// <summary>The prepared transactions of one moment.</summary>
     /// <param name="Last">The last one that was prepared until then, ended or not.</param>
-    public sealed record Look(Entry Last, ImmutableDictionary<Guid, Entry> Open)
+    public sealed record Look(Link Last, ImmutableDictionary<Guid, Entry> Open)
     {
         /// <summary>It has none, and is never outdated.</summary>
-        public static Look None { get; } = new(new Entry([]), ImmutableDictionary<Guid, Entry>.Empty);
+        public static Look None { get; } = new(new Link(new Entry([]), 0), ImmutableDictionary<Guid, Entry>.Empty);
 
         /// <summary>One is the home's, from an earlier reign here. It has lost the locks of the rows that it did not write.</summary>
         public bool HasLostLocks => Open.Values.Any(entry => entry.WritesAnywhere);
@@ -156,8 +165,8 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         /// <summary>True when one that writes there has been prepared since.</summary>
         public bool IsOutdatedIn(ReadScope scope)
         {
-            Entry? later = Last.Next;
-            while (later is not null && !later.Touches(scope))
+            Link? later = Last.Next;
+            while (later is not null && !later.Entry.Touches(scope))
             {
                 later = later.Next;
             }

@@ -98,6 +98,32 @@ public sealed class RemoteBranchTests
         Assert.Equal([0, 2, 4, 6, 8], owner.Rows().Keys);
     }
 
+    [Theory]
+    [InlineData(10, 10)]
+    [InlineData(15_000, 12)]
+    public async Task Only_a_few_idle_streams_keep_large_buffers(int count, int streams)
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        foreach (int rowsEach in (int[])[count, 0])
+        {
+            var branches = new List<IBranch>();
+            while (branches.Count < 10)
+            {
+                branches.Add(await BeginAsync(owners));
+                var rows = new MsgPackWriter();
+                for (int key = 0; key < rowsEach; key++)
+                    rows.WriteRaw(TestTables.Tuple((branches.Count * 100_000) + key, (branches.Count * 100_000) + key));
+                if (rowsEach > 0)
+                    await branches[^1].WriteAllAsync(BranchWrite.Insert, TestOwner.Table, rows.WrittenMemory);
+            }
+            foreach (IBranch branch in branches)
+                await branch.DisposeAsync();
+        }
+        Assert.Equal(streams, owner.Streams);
+        Assert.Empty(owner.Rows());
+    }
+
     [Fact]
     public async Task Rows_that_nobody_wants_any_more_are_not_made_to_their_end_and_the_branch_goes_on()
     {
