@@ -8,12 +8,15 @@ namespace Picodata.Replication;
 /// </summary>
 internal sealed class BatchRing(long maxBytes)
 {
+    /// <summary>The objects that hold a batch. They are larger than the rows of a small commit.</summary>
+    private const int Overhead = 128;
+
     private readonly Lock sync = new();
     private readonly List<Batch> batches = [];
     private int oldest;
     private long bytes;
 
-    /// <summary>Bytes held at the moment.</summary>
+    /// <summary>Bytes held at the moment, without the rounding of pooled arrays.</summary>
     public long Bytes
     {
         get
@@ -35,7 +38,7 @@ internal sealed class BatchRing(long maxBytes)
         lock (sync)
         {
             batches.Add(batch);
-            bytes += batch.Length;
+            bytes += (long)batch.Length + Overhead;
             while (bytes > maxBytes && batches.Count - oldest > 1)
                 Drop();
             if (oldest > 64 && oldest > batches.Count / 2)
@@ -83,7 +86,7 @@ internal sealed class BatchRing(long maxBytes)
     {
         Batch dropped = batches[oldest];
         batches[oldest++] = null!;
-        bytes -= dropped.Length;
+        bytes -= (long)dropped.Length + Overhead;
         dropped.Return();
     }
 
