@@ -31,7 +31,7 @@ public sealed partial class ReplicatedCatalog
         }
         if (pace.IsTooShort(options.Timing.Slower(pace.Level)))
         {
-            if (!await CanElectAsync(voting, cancel).ConfigureAwait(false))
+            if (!await CanElectAsync(cancel).ConfigureAwait(false))
             {
                 pace.Excuse();
                 return;
@@ -48,8 +48,12 @@ public sealed partial class ReplicatedCatalog
     }
 
     /// <summary>True when a majority of the voters answers, however slowly, and counts this one. Otherwise no limit helps.</summary>
-    private async Task<bool> CanElectAsync(RaftVoter voting, CancellationToken cancel)
+    internal async Task<bool> CanElectAsync(CancellationToken cancel)
     {
+        if (voter is not { } voting)
+        {
+            return false;
+        }
         List<Task<CatalogDescription?>> asked = [.. voting.Members.Where(member => !member.Equals(voting.Self)).Select(member => DescribeAsync(member.Address, cancel, options.Patience).AsTask())];
         int there = 1;
         while (there <= voting.Members.Length / 2 && asked.Count > 0)

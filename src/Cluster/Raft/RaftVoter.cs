@@ -240,7 +240,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// </summary>
     public async ValueTask<bool> AdoptAsync(VoterSet offered, CancellationToken cancel)
     {
-        if (await ReadVotersAsync(cancel).ConfigureAwait(false) is not { } own)
+        if (offered.Members.IsEmpty || await ReadVotersAsync(cancel).ConfigureAwait(false) is not { } own)
             return false;
         if (!offered.Members.Contains(Self))
         {

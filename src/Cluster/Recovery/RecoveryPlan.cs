@@ -44,8 +44,7 @@ public sealed class RecoveryPlan
         RecoverySight newest = sights.OrderByDescending(sight => sight.HasMajority).ThenByDescending(sight => sight.Image.Index).First();
         model = newest.Model;
         Present = [.. voices.Where(voice => voice.Sight?.Model.ClusterUuid == Cluster)];
-        // Voters compare their sets with each other. Other instances repeat the last set that they heard, which may be an old one.
-        Voters = Present.Select(voice => voice.Sight!).MaxBy(sight => (sight.HasMajority, sight.HasVote, sight.Image.Index))!.Voters;
+        Voters = RecoverySight.VotersAmong(Present.Select(voice => voice.Sight!));
         Obstacle = ObstacleOf(newest);
         if (Obstacle is null)
         {

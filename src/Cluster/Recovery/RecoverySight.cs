@@ -54,6 +54,13 @@ public sealed record RecoverySight(
     /// </summary>
     public bool? SharesRows { get; init; }
 
+    /// <summary>
+    /// The voters, by the most reliable of at least one sight. Voters compare their sets with each other. Other instances repeat the last
+    /// set that they heard, which may be an old one.
+    /// </summary>
+    public static ImmutableArray<string> VotersAmong(IEnumerable<RecoverySight> sights) =>
+        sights.MaxBy(sight => (sight.HasMajority, sight.HasVote, sight.Image.Index))!.Voters;
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();

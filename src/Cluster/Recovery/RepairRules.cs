@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Replication;
 
 namespace Picodata.Cluster;
@@ -34,9 +35,10 @@ public static class RepairRules
         }
 
         bool isConfirmed = sights.Any(sight => sight.HasMajority);
-        int votes = newest.Voters.Count(
+        ImmutableArray<string> voters = RecoverySight.VotersAmong(sights);
+        int votes = voters.Count(
             voter => voter == damaged.Address || voices.Any(voice => voice.Address == voter && voice.Sight is { HasVote: true }));
-        if (!isConfirmed && (votes * 2 <= newest.Voters.Length || newest.Image.Index < damaged.CatalogIndex))
+        if (!isConfirmed && (votes * 2 <= voters.Length || newest.Image.Index < damaged.CatalogIndex))
         {
             reason = "no majority of the voters confirms which members are in sync";
             return null;

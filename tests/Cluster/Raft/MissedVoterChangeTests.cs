@@ -69,7 +69,11 @@ public sealed class MissedVoterChangeTests
             [await cluster.StartAsync("a", CatalogStart.Resume, "c"), await cluster.StartAsync("b", CatalogStart.Resume, "c")];
         await Poll.UntilAsync(() => removed.All(one => one.Voters.SequenceEqual(["c", "d", "e"])), "a and b name the newest voters");
 
+        // All three voters that a knows answer, but the other two do not count it. Longer election timeouts would not help.
+        Assert.False(await removed[0].CanElectAsync(default));
+
         await cluster.StartAsync("d", CatalogStart.Resume, "c");
+        await Poll.UntilAsync(() => cluster["c"].CanElectAsync(default), "c has a majority with d");
         await cluster.SetVotersAsync(["a", "c", "d"]);
         await CommitAsync(removed[0], "after");
         await Poll.UntilAsync(() => removed.All(one => one.Voters.SequenceEqual(["a", "c", "d"])), "a votes again");

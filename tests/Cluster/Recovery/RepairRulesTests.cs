@@ -41,6 +41,15 @@ public sealed class RepairRulesTests
     }
 
     [Fact]
+    public void The_set_of_voters_is_taken_from_a_voter()
+    {
+        RecoverySight voter = Sight(2) with { HasMajority = false }, other = Sight(3) with { HasMajority = false, HasVote = false };
+        string[] withoutDamaged = ["host:3302", "host:3304", "host:3305"];
+        Assert.Null(Source(Damaged(1), other, voter with { Voters = [.. withoutDamaged] }));
+        Assert.Equal("default_1_2", Source(Damaged(1), other with { Voters = [.. withoutDamaged] }, voter));
+    }
+
+    [Fact]
     public void An_asynchronous_replica_is_no_source()
     {
         builder = Fill(new(replicationFactor: 3, TierOptions.Default with { IsAsync = true }));

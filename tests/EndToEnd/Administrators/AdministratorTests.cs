@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd.Administrators;
 /// <summary>The same random sequences as on modelled disks (tests/Unit/Administrators), with the built program and the real tools.</summary>
 public sealed class AdministratorTests
 {
-    public static TheoryData<int> Seeds => [.. Trials.Seeds(first: 1, Soak.Count(300, brief: 1))];
+    public static TheoryData<int> Seeds => [.. Trials.Seeds(Soak.Count(300, brief: 1))];
 
     /// <summary>
     /// All sequences take many hours, so each is a test of its own and <c>test all</c> can resume between them.
@@ -56,6 +56,7 @@ public sealed class AdministratorTests
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("slice", "never")]
     public async Task An_original_is_sent_to_the_stopped_copy_that_has_its_vote()
     {
         await using var machines = new ProcessMachines(replicationFactor: 3) { StartPatience = TimeSpan.FromMinutes(2) };

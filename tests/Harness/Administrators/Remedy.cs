@@ -73,11 +73,12 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
         new("no leader for a move: start the copy", @"last ran at (\S+), start that copy instead", false, async (who, _, said) =>
         {
             string copy = who.Machines.DirectoryAt(said.Groups[1].Value);
-            if (who.Exists(copy) && !who.Runs(copy))
+            if (!who.Exists(copy) || who.Runs(copy))
             {
-                await who.StartAsync(copy);
+                throw new Complaint($"the refusal says to start {copy}, which is gone or already runs");
             }
 
+            await who.StartAsync(copy);
             return null;
         }),
         new("not in sync, or rows elsewhere: --rescue=CLUSTER", "--rescue=([0-9a-f-]{36})", false, async (who, directory, said) =>

@@ -38,11 +38,11 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines)
         }
     }
 
-    /// <summary>The given range of seeds, unless the environment chooses others.</summary>
-    public static IEnumerable<int> Seeds(int first, int count) =>
+    /// <summary>The seeds from 1 on, unless the environment chooses others.</summary>
+    public static IEnumerable<int> Seeds(int count) =>
         Number("PICODATA_SEED") is { } only
             ? [only]
-            : Enumerable.Range(Number("PICODATA_FIRST_SEED") ?? first, Number("PICODATA_SEEDS") ?? count);
+            : Enumerable.Range(Number("PICODATA_FIRST_SEED") ?? 1, Number("PICODATA_SEEDS") ?? count);
 
     public async Task RunAsync(IEnumerable<int> seeds)
     {

@@ -34,7 +34,7 @@ public sealed class AdministratorTests
     internal async Task A_mistake_is_found(Mistake mistake)
     {
         var trials = new Trials(sequence => new DiskMachines(sequence) { Mistake = mistake }) { EndsAtFailure = true, Shrinks = true };
-        await trials.RunAsync(Trials.Seeds(first: 1, count: 500));
+        await trials.RunAsync(Trials.Seeds(count: 500));
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.NotEmpty(trials.Failures);
     }
@@ -42,7 +42,7 @@ public sealed class AdministratorTests
     private static async Task RunAsync(int sequences)
     {
         var trials = new Trials(sequence => new DiskMachines(sequence)) { Shrinks = true };
-        await trials.RunAsync(Trials.Seeds(first: 1, sequences));
+        await trials.RunAsync(Trials.Seeds(sequences));
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.True(trials.Failures.Count == 0, trials.Summary);
     }
