@@ -66,8 +66,9 @@ public sealed class BadNeighboursTests : IDisposable
 
     /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The short run shares its machine with other tests.</param>
     /// <param name="isWarm">
-    /// The runtime compiles code that runs often a second time, and that stays in memory. A warm instance has done so before its memory
-    /// is first measured, and may grow by a tenth. A cold one may double.
+    /// The runtime compiles code that runs often a second time, and that stays in memory. For code that runs once in a connection, this
+    /// goes on for many minutes. A warm instance has had the load for a quarter of the run's length before its memory is first measured,
+    /// and may grow by a tenth. A cold one may double.
     /// </param>
     private async Task RunAsync(TimeSpan length, int seed, double mostMilliseconds, bool isWarm)
     {
@@ -76,7 +77,7 @@ public sealed class BadNeighboursTests : IDisposable
         await instance.StartAgainAsync();
         await instance.ScalarAsync($"CREATE TABLE watch (id INT PRIMARY KEY, v INT); CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
 
-        await PlayAsync(instance, TimeSpan.FromSeconds(isWarm ? 60 : 4), seed + 1, Neighbours);
+        await PlayAsync(instance, isWarm ? length / 4 : TimeSpan.FromSeconds(4), seed + 1, Neighbours);
         long before = await SettledMemoryAsync(instance, 0, TimeSpan.FromSeconds(isWarm ? 60 : 12));
         string terms = Elections(instance);
 
