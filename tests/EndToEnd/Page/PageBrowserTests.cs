@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>The page in headless Chromium. .ci/install-page installs what that takes; screenshots are left in artifacts/page/screenshots.</summary>
 [Trait("peer", "chromium")]
-[Trait("turn", "0")]
+[Trait("turn", "2")]
 public sealed class PageBrowserTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly string Scripts = Path.Combine(InstanceProcess.Root, "tests", "Page"), Packages = Path.Combine(InstanceProcess.Root, "artifacts", "page");

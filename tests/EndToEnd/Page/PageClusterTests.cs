@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>The routes at instances that are not the primary, and when the cluster is in trouble.</summary>
 [Trait("speed", "slow")]
-[Trait("turn", "0")]
+[Trait("turn", "2")]
 public sealed class PageClusterTests : IDisposable
 {
     private readonly ZonedCluster cluster = new();

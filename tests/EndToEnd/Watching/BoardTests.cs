@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd.Watching;
 
 /// <summary>The board and the alerts of packaging/monitoring, by a real Prometheus.</summary>
 [Trait("peer", "prometheus")]
-[Trait("turn", "0")]
+[Trait("turn", "2")]
 public sealed class BoardTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

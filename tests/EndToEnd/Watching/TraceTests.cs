@@ -8,7 +8,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Watching;
 
 /// <summary>Traces of statements over real instances. A trace is compared as its paths: from the application's span down, each step as instance:name.</summary>
-[Trait("turn", "0")]
+[Trait("turn", "2")]
 public sealed class TraceTests : IDisposable
 {
     private const string Application = "00f067aa0ba902b7", Wait = "wait for log and replicas";
