@@ -74,6 +74,9 @@ public sealed class BadNeighboursTests : IDisposable
     {
         using InstanceProcess instance = InstanceProcess.Planned(directory.Sub("i1"), []);
         instance.Environment["DOTNET_GCHeapHardLimit"] = HeapLimit.ToString("x", CultureInfo.InvariantCulture);
+
+        // As in production. With the threshold of dev.cs, code that runs once a second would be compiled again only after an hour.
+        instance.Environment["DOTNET_TC_CallCountThreshold"] = "0x1e";
         await instance.StartAgainAsync();
         await instance.ScalarAsync($"CREATE TABLE watch (id INT PRIMARY KEY, v INT); CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
 
