@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 internal sealed class NameCache(TypeContext types)
 {
     /// <summary>No share counts the entries, so a longer name is not kept.</summary>
-    public const int LongestKept = 128;
+    private const int LongestKept = 128;
 
     private const int Size = 32;
 

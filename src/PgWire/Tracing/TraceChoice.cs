@@ -14,7 +14,8 @@ internal sealed class TraceChoice(double ratio)
     private const string Key = "traceparent='";
     private const int ParentLength = 55, MostWaiting = 256;
 
-    private readonly Dictionary<string, ActivityContext> parsed = new(StringComparer.Ordinal);
+    /// <summary>By the hash of the name, because no share would count a long name. A collision only misplaces a span.</summary>
+    private readonly Dictionary<int, ActivityContext> parsed = [];
     private ActivityContext? bound;
     private (bool IsDue, ActivityContext? Parent) repeated;
 
@@ -31,19 +32,19 @@ internal sealed class TraceChoice(double ratio)
 
     public void Parsed(string statement, ReadOnlySpan<char> sql)
     {
-        parsed.Remove(statement);
-        if (statement.Length <= NameCache.LongestKept && ParentIn(sql) is { } parent)
+        parsed.Remove(statement.GetHashCode());
+        if (ParentIn(sql) is { } parent)
         {
             if (parsed.Count >= MostWaiting)
             {
                 parsed.Clear();
             }
 
-            parsed[statement] = parent;
+            parsed[statement.GetHashCode()] = parent;
         }
     }
 
-    public void Bound(string statement) => bound = parsed.Remove(statement, out ActivityContext parent) ? parent : null;
+    public void Bound(string statement) => bound = parsed.Remove(statement.GetHashCode(), out ActivityContext parent) ? parent : null;
 
     /// <summary>As <see cref="OfQuery"/>, for the statement that was bound last.</summary>
     public ActivityContext? OfExecute()

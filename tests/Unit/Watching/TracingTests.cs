@@ -52,6 +52,15 @@ public sealed class TracingTests
     }
 
     [Fact]
+    public void A_statement_with_a_long_name_keeps_its_parent()
+    {
+        var choice = new TraceChoice(0);
+        choice.Parsed(new string('a', 1000), $"SELECT 1 /*traceparent='{Parent}'*/");
+        choice.Bound(new string('a', 1000));
+        Assert.NotNull(choice.OfExecute());
+    }
+
+    [Fact]
     public void A_repeated_statement_keeps_its_decision_and_the_next_one_gets_its_own()
     {
         var choice = new TraceChoice(1);
