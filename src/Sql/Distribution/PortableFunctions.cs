@@ -15,10 +15,5 @@ internal static class PortableFunctions
         "jsonb_build_object", "json_build_array", "jsonb_build_array", "json_agg", "jsonb_agg",
         "current_user", "current_role", "session_user", "gen_random_uuid", "pg_trigger_depth");
 
-    public static bool Include(ResolvedFunction function) => function.Volatility switch
-    {
-        Volatility.Immutable => true,
-        Volatility.Stable when function.Definition.IsOperator => true,
-        _ => Names.Contains(function.Name),
-    };
+    public static bool Include(ResolvedFunction function) => function.Volatility == Volatility.Immutable || Names.Contains(function.Name);
 }

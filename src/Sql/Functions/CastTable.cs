@@ -151,7 +151,8 @@ public static class CastTable
         };
     }
 
-    private static bool DependsOnSession(SqlType type)
+    /// <summary>True when settings or the catalog decide the text of this type's values.</summary>
+    internal static bool DependsOnSession(SqlType type)
     {
         StackGuard.Check();
         return type.Category is 'D' or 'T' or 'E' or 'C' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));

@@ -72,6 +72,9 @@ public sealed class FunctionDef
 
     public Volatility Volatility { get; init; }
 
+    /// <summary>It turns its arguments into text. So a call is only stable if the text of an argument depends on the session.</summary>
+    internal bool PrintsArguments { get; init; }
+
     public Intrinsic Intrinsic { get; init; }
 
     public ScalarBody? Body { get; init; }
@@ -99,9 +102,6 @@ public sealed class FunctionDef
     /// <summary>Oid in pg_proc: PostgreSQL's for the few that clients look up, else assigned when registered.</summary>
     public uint Oid { get; internal set; }
 
-    /// <summary>True for functions registered as operators only, which no call by name finds.</summary>
-    public bool IsOperator { get; init; }
-
     /// <summary>The stored function that it calls; null for a built-in one.</summary>
     internal IStoredCall? StoredCall { get; init; }
 }
@@ -128,10 +128,11 @@ public sealed class ResolvedFunction
 
     public bool IsStrict => Definition.IsStrict;
 
-    public Volatility Volatility => Definition.Volatility;
+    public Volatility Volatility =>
+        Definition.PrintsArguments && ArgumentTypes.Any(CastTable.DependsOnSession) ? Volatility.Stable : Definition.Volatility;
 
     /// <summary>As it was declared: a stored function is at most stable for the planner.</summary>
-    public bool IsImmutable => (Definition.StoredCall?.Volatility ?? Volatility) == Volatility.Immutable;
+    public bool IsImmutable => (Definition.StoredCall?.Volatility ?? Definition.Volatility) == Volatility.Immutable;
 
     public Intrinsic Intrinsic => Definition.Intrinsic;
 

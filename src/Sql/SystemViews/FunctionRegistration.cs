@@ -37,7 +37,7 @@ internal static class FunctionRegistration
     /// <summary>Puts what was collected into the function table.</summary>
     public static void Finish()
     {
-        HashSet<string> present = [.. FunctionTable.BuiltIn.All.Where(function => !function.IsOperator).Select(Signature)];
+        HashSet<string> present = [.. FunctionTable.BuiltIn.All.Select(Signature)];
         FunctionTable.BuiltIn.AddAll(Collected.Where(function => present.Add(Signature(function))).ToArray());
         Collected.Clear();
     }

@@ -93,7 +93,7 @@ internal static class RoutineRows
         context.System().Catalog.Routines.FirstOrDefault(routine => routine.Oid == oid);
 
     private static FunctionDef? FindFunction(uint oid) =>
-        FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid && !function.IsOperator);
+        FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid);
 
     /// <summary>What a function of the pg_get_function family says when its first argument is a stored function; else what <paramref name="others"/> says.</summary>
     private static ScalarBody OrStored(Func<EvaluationContext, StoredFunction, string?> text, ScalarBody others) => (arguments, context) =>

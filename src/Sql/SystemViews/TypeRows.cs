@@ -144,7 +144,7 @@ internal static class TypeRows
 
     private static IEnumerable<Datum[]> Functions(SystemScan scan)
     {
-        foreach (FunctionDef function in FunctionTable.BuiltIn.All.Where(function => !function.IsOperator))
+        foreach (FunctionDef function in FunctionTable.BuiltIn.All)
         {
             yield return Function(scan, function);
         }

@@ -10,11 +10,11 @@ internal static class TextOperators
     {
         SqlType text = SqlType.Text;
         builder.Binary("||", text, text, text, (a, b) => Datum.Text(Concat(a.AsText, b.AsText)));
-        builder.Generic("||", [text, SqlType.AnyNonArray], text, (types, _) => Joined(types));
-        builder.Generic("||", [SqlType.AnyNonArray, text], text, (types, _) => Joined(types));
+        builder.Add(JoiningAny([text, SqlType.AnyNonArray]));
+        builder.Add(JoiningAny([SqlType.AnyNonArray, text]));
         foreach (SqlType type in new[] { SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval })
         {
-            // their texts depend on the session, so no other instance may compute these
+            // their texts depend on the session, so no index may store these
             builder.Generic("||", [text, type], text, (types, _) => Joined(types), volatility: Volatility.Stable);
             builder.Generic("||", [type, text], text, (types, _) => Joined(types), volatility: Volatility.Stable);
         }
@@ -38,6 +38,10 @@ internal static class TextOperators
         LargeText.Require((long)a.Length + b.Length);
         return a + b;
     }
+
+    /// <summary>Declared immutable, because 0.2.0 has accepted it in indexes and generated columns for all other types.</summary>
+    private static FunctionDef JoiningAny(SqlType[] operands) =>
+        new() { Name = "||", Parameters = operands, Result = SqlType.Text, Factory = (types, _) => Joined(types), PrintsArguments = true };
 
     /// <summary>Texts of two values of which one is no text.</summary>
     private static ScalarBody Joined(IReadOnlyList<SqlType> types)

@@ -13,13 +13,17 @@ public sealed class SpreadValueTests
     [InlineData("bytea_output = escape", "array[b]::text = '{ab}'")]
     [InlineData("timezone = 'Asia/Tokyo'", "t::text like '% 09:00:00+09'")]
     [InlineData("datestyle = German", "t::date::text = '02.01.2026'")]
+    [InlineData("timezone = 'Asia/Tokyo'", "(''::text || tstzrange(t, null)) like '%09:00:00+09%'")]
+    [InlineData("datestyle = German", "(r || ''::text) like '%02.01.2026%'")]
+    [InlineData("pg_trgm.similarity_threshold = 0.1", "encode(b, 'escape') % 'abcdefgh'")]
     [InlineData("intervalstyle = iso_8601", "(t - t)::text = 'PT0S'")]
     public async Task A_condition_follows_the_settings_of_the_session(string setting, string condition)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3);
         await using var client = new SqlClient(places.Bench.Session("admin"));
         await client.RunAsync(
-            "create table m (id int primary key, f float8, b bytea, t timestamptz); "
+            "create extension pg_trgm; "
+            + "create table m (id int primary key, f float8, b bytea, t timestamptz, r daterange default '[2026-01-02,)'); "
             + "insert into m select g, 0.1::float8 + 0.2, 'ab', '2026-01-02 00:00Z' from generate_series(1, 30) g");
         await places.SpreadAsync();
         string count = $"select count(*) from m where {condition}";
