@@ -72,8 +72,7 @@ internal sealed class RowMover(RoutedTarget routed)
             to.Bound!.RequireAfterTriggers(row, context);
         }
 
-        to.Generate(row, [], [], context);
-        to.Check(row, context, CheckKind.NewRow);
+        to.Complete(row, [], [], context, CheckKind.NewRow);
         return row;
     }
 }

@@ -111,8 +111,7 @@ internal sealed class ChangeRun : ChangingRun
             whole[shape.Rows.Assignments[i].Ordinal] = values[i] = shape.Rows.Assignments[i].Value.Evaluate(row, Context);
         }
 
-        shape.Target.Generate(whole, shape.Rows.Assignments, values, Context);
-        shape.Target.CheckChanged(whole, latest, shape.Rows.Assignments, Context);
+        shape.Target.CompleteChanged(whole, latest, shape.Rows.Assignments, values, Context);
         shape.Target.WriteChanged(latest, shape.Rows.Assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
         if (result.Outcome == WriteOutcome.Duplicate)
@@ -245,8 +244,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
             row[assignments[i].Ordinal] = values[i];
         }
 
-        shape.Target.Generate(row, assignments, values, Context);
-        shape.Target.CheckChanged(row, latest, assignments, Context);
+        shape.Target.CompleteChanged(row, latest, assignments, values, Context);
         TupleWriter tuple = Context.TupleWriter;
         shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);

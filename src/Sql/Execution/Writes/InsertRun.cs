@@ -71,8 +71,7 @@ internal sealed class InsertRun : InsertingRun
 
     private Task? Write()
     {
-        shape.Target.Generate(row, [], [], Context);
-        shape.Target.CheckNew(row, Context);
+        shape.Target.CompleteNew(row, Context);
         shape.Target.WriteTuple(row, tuple, Context.Transaction);
         if (pending is not null)
         {
@@ -246,8 +245,7 @@ internal sealed class InsertRun : InsertingRun
         }
 
         shape.Target.Bound?.RequireAfterConflict(changed, Context);
-        shape.Target.Generate(changed, shape.Rows.Assignments, values, Context);
-        shape.Target.Check(changed, Context, CheckKind.ChangedRow);
+        shape.Target.Complete(changed, shape.Rows.Assignments, values, Context, CheckKind.ChangedRow);
         shape.Target.WriteChanged(old, shape.Rows.Assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(takenKey, tuple.Written, Context);
         return Unless(result, shape.Target, changed) ?? Updated(takenKey, changed);

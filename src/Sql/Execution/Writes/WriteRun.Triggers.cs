@@ -42,8 +42,7 @@ internal abstract partial class WriteRun
             return blocked;
         }
 
-        target.Generate(row, [], [], Context);
-        target.Check(row, Context, kind);
+        target.Complete(row, [], [], Context, kind);
 
         // a field that nobody has touched keeps its bytes
         AssignmentShape[] written =

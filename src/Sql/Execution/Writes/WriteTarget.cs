@@ -32,6 +32,9 @@ internal sealed class WriteTarget
     private readonly KeyWatch? keys;
     private readonly (int Ordinal, Evaluator Value)[] generated;
 
+    /// <summary>Hidden fields of indexes. A constraint may protect their expressions from errors, so they are computed after it.</summary>
+    private readonly (int Ordinal, Evaluator Value)[] indexKeys;
+
     /// <summary>Its rows are looked at again when the statement or the transaction ends (<see cref="PendingChecks"/>).</summary>
     private readonly bool isWatched;
 
@@ -49,7 +52,6 @@ internal sealed class WriteTarget
         this.checks = [.. checks.Where(check => check.Kind == CheckKind.Constraint)];
         views = [.. checks.Where(check => check.Kind == CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
-        generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))];
         isWatched = table.IsEmptiedAtCommit || table.Indexes.Any(index => index.IsDeferrable);
         hidesValues = guards.Length > 0 || views.Length > 0;
         TableIndex primary = table.PrimaryIndex
@@ -63,6 +65,11 @@ internal sealed class WriteTarget
         {
             notNull[ordinal] = true;
         }
+
+        ILookup<bool, (int Ordinal, Evaluator Value)> computed = checks.Where(check => check.Kind == CheckKind.Generated)
+            .Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))
+            .ToLookup(one => table.Columns[one.Ordinal].GeneratedText is null && !notNull[one.Ordinal]);
+        (generated, indexKeys) = ([.. computed[false]], [.. computed[true]]);
     }
 
     public TableDef Table { get; }
@@ -88,7 +95,7 @@ internal sealed class WriteTarget
 
     public bool HasGuards => guards.Length > 0;
 
-    public bool HasChecks => checks.Length + guards.Length + views.Length + generated.Length > 0 || Bound is { IsRouted: false };
+    public bool HasChecks => checks.Length + guards.Length + views.Length + generated.Length + indexKeys.Length > 0 || Bound is { IsRouted: false };
 
     /// <summary>The whole row as a tuple.</summary>
     public void WriteTuple(Datum[] row, TupleWriter writer, Transaction transaction)
@@ -137,10 +144,11 @@ internal sealed class WriteTarget
     /// <summary>Notes a row that is about to be replaced by a tuple which <see cref="WriteChanged"/> has not made.</summary>
     public void NoteReplaced(ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context) => keys?.Updated(old, tuple, context);
 
-    /// <summary>Computes the generated columns of a new row, and of the assigned values that it was made with.</summary>
-    public void Generate(Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context)
+    /// <summary>Computes fields of a new row, and of the assigned values that it was made with.</summary>
+    private static void Compute(
+        (int Ordinal, Evaluator Value)[] fields, Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context)
     {
-        foreach ((int ordinal, Evaluator value) in generated)
+        foreach ((int ordinal, Evaluator value) in fields)
         {
             row[ordinal] = value.Evaluate(row, context);
             for (int i = 0; i < values.Length; i++)
@@ -252,16 +260,19 @@ internal sealed class WriteTarget
         }
     }
 
-    /// <summary>Policies, NOT NULL, CHECK and check options over the whole new version of a row.</summary>
-    public void Check(Datum[] row, ExecutionContext context, CheckKind kind)
+    /// <summary>Computes the generated fields of the whole new version of a row, and checks policies, constraints and views.</summary>
+    public void Complete(Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context, CheckKind kind)
     {
-        CheckNew(row, context, kind);
+        CompleteWhole(row, assignments, values, context, kind);
         CheckViews(row, context);
     }
 
-    /// <summary>Policies, NOT NULL and CHECK over a whole row that is going to be inserted.</summary>
-    public void CheckNew(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
+    /// <summary>As <see cref="Complete"/>, for a row that is going to be inserted. <see cref="NoteInserted"/> checks its views.</summary>
+    public void CompleteNew(Datum[] row, ExecutionContext context) => CompleteWhole(row, [], [], context, CheckKind.NewRow);
+
+    private void CompleteWhole(Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context, CheckKind kind)
     {
+        Compute(generated, row, assignments, values, context);
         Guard(kind, row, context);
         for (int i = 0; i < notNull.Length; i++)
         {
@@ -272,11 +283,14 @@ internal sealed class WriteTarget
         }
 
         CheckConstraints(row, context);
+        Compute(indexKeys, row, assignments, values, context);
     }
 
-    /// <summary>As <see cref="Check"/>, for a row that has only its assigned columns and those that the checks read.</summary>
-    public void CheckChanged(Datum[] row, ReadOnlySpan<byte> old, AssignmentShape[] assignments, ExecutionContext context)
+    /// <summary>As <see cref="Complete"/>, for a row that has only its assigned columns and those that the checks read.</summary>
+    public void CompleteChanged(
+        Datum[] row, ReadOnlySpan<byte> old, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context)
     {
+        Compute(generated, row, assignments, values, context);
         var unread = new UnreadColumns(old, assignments);
         Guard(CheckKind.NewRow, row, context);
         foreach (AssignmentShape assignment in assignments)
@@ -288,6 +302,7 @@ internal sealed class WriteTarget
         }
 
         CheckConstraints(row, context, unread);
+        Compute(indexKeys, row, assignments, values, context);
         CheckViews(row, context);
     }
 
