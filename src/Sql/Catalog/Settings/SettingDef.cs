@@ -170,7 +170,9 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
 
     /// <summary>The setting with this name; 42704 for unknown ones.</summary>
     public static SettingDef Find(string name) => TryFind(name)
-        ?? throw new DbException(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");
+        ?? throw new DbException(
+            SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"",
+            hint: SystemParameter.TryFind(name) is null ? null : "this is a parameter of the whole cluster: use ALTER SYSTEM SET");
 
     /// <summary>Checks a value and gives it as SHOW prints it; 22023 for bad ones, 55P02 for settings that cannot be set.</summary>
     public string Normalize(string text)

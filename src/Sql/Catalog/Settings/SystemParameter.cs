@@ -169,7 +169,9 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
     public static SystemParameter Find(string name) => TryFind(name)
         ?? throw new DbException(
             SqlStates.UndefinedObject, $"unknown parameter: '{name}'",
-            hint: "_pico_db_config lists the parameters of ALTER SYSTEM; `picodata run --help` lists those that are set at the start");
+            hint: TryFind($"sql_{name}") is { } similar ? $"use {similar.Name}. {similar.Help}"
+                : name == "replication_factor" ? "use `picodata replication-factor`, or update _pico_tier"
+                : "_pico_db_config lists the parameters of ALTER SYSTEM; `picodata run --help` lists those that are set at the start");
 
     /// <summary>0A000 while a member does not know the parameter, or the setting of that name.</summary>
     public static void RequireKnown(Storage.Transaction transaction, string name)

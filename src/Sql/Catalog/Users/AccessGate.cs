@@ -104,7 +104,16 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
     {
         if (!May(command, new AccessObject(AccessClass.Universe, 0, what, UserCatalog.Admin)))
         {
-            throw new DbException(SqlStates.InsufficientPrivilege, $"{what} access is denied for user '{actor.Name}'") { Denial = new AccessDenial("admin", "universe", what, actor.Name) };
+            string detail = AccessRules.Find(command, AccessClass.Universe) switch
+            {
+                AccessRight.Checkpoint => "Only admin and the members of pg_checkpoint may do this.",
+                AccessRight.Backup => "Only admin and users with the attribute BACKUP may do this.",
+                _ => "Only admin may do this.",
+            };
+            throw new DbException(SqlStates.InsufficientPrivilege, $"{what} access is denied for user '{actor.Name}'", detail)
+            {
+                Denial = new AccessDenial("admin", "universe", what, actor.Name),
+            };
         }
     }
 
@@ -179,12 +188,18 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
     {
         if (command != AccessCommand.Grant && AccessRules.Find(command, target.Class) == AccessRight.Own)
         {
-            return new DbException(SqlStates.InsufficientPrivilege, $"must be owner of {target.Class.ToString().ToLowerInvariant()} {target.Name}") { Denial = new AccessDenial("own", target.Type, target.Name, user) };
+            string kind = target.Relation is TableDef { Materialized: not null }
+                ? "materialized view" : target.Class.ToString().ToLowerInvariant();
+            return new DbException(SqlStates.InsufficientPrivilege, $"must be owner of {kind} {target.Name}") { Denial = new AccessDenial("own", target.Type, target.Name, user) };
         }
 
         string exact = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin), right = InMessages(exact);
         string? detail = exact != right ? $"The statement needs the {exact.ToUpperInvariant()} privilege."
             : exact == "read" && target.Class == AccessClass.Table ? "The statement needs the SELECT privilege on every column that it reads."
+            : command == AccessCommand.Grant ? "Only the owner can grant this, or a user who has it with the grant or admin option."
+            : command == AccessCommand.LockForWriting ? "The statement needs the UPDATE, DELETE or TRUNCATE privilege."
+            : command == AccessCommand.SetValue ? "The statement needs the UPDATE privilege on the sequence."
+            : command == AccessCommand.NextValue ? "The statement needs the USAGE or UPDATE privilege on the sequence."
             : null;
         string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", AccessClass.Schema or AccessClass.Database => target.Type, _ => "space" };
         return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'", detail)

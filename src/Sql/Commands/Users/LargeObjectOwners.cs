@@ -23,7 +23,7 @@ internal static class LargeObjectOwners
         Change(context, LargeObjectEntry.TableIn(context.Catalog), entry => roles.Contains(entry.Owner)
             ? throw new DbException(
                 SqlStates.FeatureNotSupported, $"DROP OWNED of large object {entry.Oid} is not supported",
-                hint: "first run SELECT lo_unlink(oid) FROM pg_largeobject_metadata WHERE lomowner = 'name'::regrole")
+                hint: $"first run SELECT lo_unlink(oid) FROM pg_largeobject_metadata WHERE lomowner = {CatalogOids.Role(entry.Owner)}")
             : entry with { Readers = [.. entry.Readers.Except(roles)], Writers = [.. entry.Writers.Except(roles)] });
 
     /// <summary>Replaces every entry of a table of large objects that the function changes.</summary>

@@ -38,6 +38,72 @@ public sealed class DisclosureTests
         Assert.Equal(SqlStates.InsufficientPrivilege, (await Assert.ThrowsAsync<DbException>(() => app.RunAsync(sql))).SqlState);
     }
 
+    [Theory]
+    [InlineData("table pg_large_objects.pages")]
+    [InlineData("select data from pg_large_objects.pages")]
+    [InlineData("delete from pg_large_objects.pages")]
+    [InlineData("update pg_large_objects.objects set owner = 0")]
+    [InlineData("truncate pg_large_objects.pages")]
+    [InlineData("drop table pg_large_objects.pages")]
+    [InlineData("alter table pg_large_objects.pages add check (data = '')")]
+    [InlineData("create index on pg_large_objects.pages ((encode(data, 'escape')::int))")]
+    [InlineData("select setval('pg_large_objects.oids', 100000)")]
+    public async Task Privileges_on_all_tables_do_not_reach_large_objects(string sql)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(
+            "create user app; grant pg_read_all_data, pg_write_all_data to app; grant write table to app; grant alter table to app; "
+            + "grant drop table to app; grant create table to app; select lo_from_bytea(4201, 'secret')");
+        await using SqlClient app = server.LogIn("app");
+        Assert.Null(await app.TryAsync(sql, SqlStates.InsufficientPrivilege));
+        Assert.Equal("(own)", await app.RunAsync("select encode(lo_get(lo_from_bytea(0, 'own')), 'escape')"));
+    }
+
+    [Theory]
+    [InlineData("checkpoint", "pg_checkpoint")]
+    [InlineData("select setval('s', 5)", "UPDATE privilege on the sequence")]
+    [InlineData("select nextval('s')", "USAGE or UPDATE")]
+    [InlineData("begin; lock t", "UPDATE, DELETE or TRUNCATE")]
+    [InlineData("grant insert on t to public", "grant or admin option")]
+    [InlineData("refresh materialized view m", "owner of materialized view m")]
+    [InlineData("select pico_table_script('m', 'x')", "denied")]
+    [InlineData("set sql_statement_memory_max = 1", "ALTER SYSTEM SET")]
+    public async Task A_refusal_says_what_is_missing(string sql, string words)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(
+            "create user bob; create table t (a int); grant insert on t to bob; create sequence s; create materialized view m as select 1");
+        await using SqlClient bob = server.LogIn("bob");
+        DbException error = await Assert.ThrowsAsync<DbException>(() => bob.RunAsync(sql));
+        Assert.Contains(words, $"{error.Message} {error.Detail} {error.Hint}");
+    }
+
+    [Theory]
+    [InlineData("insert into p (id) values (1)")]
+    [InlineData("insert into p1 (id) values (1)")]
+    public async Task An_error_of_a_partition_bound_hides_other_columns(string sql)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(
+            "create user bob; create table p (id int, s text default 'secret') partition by list (s); "
+            + "create table p1 partition of p for values in ('x'); grant insert on p, p1 to bob");
+        await using SqlClient bob = server.LogIn("bob");
+        Assert.DoesNotContain("secret", (await Assert.ThrowsAsync<DbException>(() => bob.RunAsync(sql))).Detail ?? "");
+        await server.RunAsync("grant select on p, p1 to bob");
+        Assert.Contains("secret", (await Assert.ThrowsAsync<DbException>(() => bob.RunAsync(sql))).Detail);
+    }
+
+    [Fact]
+    public async Task Neither_the_names_nor_the_settings_of_a_database_reach_beyond_its_owner()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("create user bob; create table \"shop.public.orders\" as select 1 a");
+        await server.RunAsync("create database shop owner bob");
+        await using var bob = new SqlClient(server.Engine.OpenSession(new Picodata.Sql.SessionOptions("bob", "shop")));
+        Assert.Equal("(2)", await bob.RunAsync("create table orders as select 2 a; table orders"));
+        Assert.Null(await bob.TryAsync("alter database shop set session_replication_role = replica", SqlStates.InsufficientPrivilege));
+    }
+
     [Fact]
     public async Task Sessions_and_databases_of_others_are_hidden()
     {
