@@ -199,9 +199,8 @@ internal static class InformationSchemaRows
 
     private static IEnumerable<Datum[]> EnabledRoles(SystemScan scan)
     {
-        RoleEntry? user = scan.Session.Roles.FirstOrDefault(role => role.Name == scan.Session.User);
-        return scan.Session.Roles
-            .Where(role => user is not null && (role.Id == user.Id || user.IsSuperuser || user.MemberOf.Contains(role.Id)))
+        var visible = new Visibility(scan.Session);
+        return scan.Session.Roles.Where(role => visible.HasRightsOf(role.Name))
             .Select(role => scan.Row().Set("role_name", role.Name).Done());
     }
 

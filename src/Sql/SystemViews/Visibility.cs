@@ -12,6 +12,9 @@ internal sealed class Visibility(ISystemAccess session)
 
     public bool Owns(AccessObject target) => user == UserCatalog.Admin || AccessGate.IsOwner(users!, user, target);
 
+    public bool HasRightsOf(string role) =>
+        user == UserCatalog.Admin || (users!.Find(role) is { } found && users.HasRightsOf(user, found.Id));
+
     /// <summary>The user has some privilege on the relation or on one of its columns.</summary>
     public bool Shows(Relation relation) => relation is VirtualTableDef || Owns(relation) || Has(AccessObject.Of(relation), _ => true)
         || (relation is SequenceDef && AccessGate.May(users!, user, AccessCommand.NextValue, AccessObject.Of(relation)));

@@ -7,14 +7,17 @@ internal static class UserScript
 {
     /// <summary>Empty when all answers are PostgreSQL's.</summary>
     /// <param name="answer">Of a user and a text, in a new session: the rows of all its statements as <c>(a,b)</c>, or <c>! SQLSTATE</c>.</param>
-    public static async Task<string> DifferencesAsync(string name, Func<string, string, Task<string>> answer)
+    /// <param name="isPostgres">Then a line "# differs" needs a difference in the next two texts, and "# our own" ends the run.</param>
+    public static async Task<string> DifferencesAsync(string name, Func<string, string, Task<string>> answer, bool isPostgres = false)
     {
         string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), name + ".txt"));
         var different = new List<string>();
-        for (int i = 0; i < script.Length; i++)
+        int textsToDiffer = 0;
+        for (int i = 0; i < script.Length && !(isPostgres && script[i].StartsWith("# our own", StringComparison.Ordinal)); i++)
         {
             if (script[i].StartsWith('#') || script[i].Length == 0)
             {
+                textsToDiffer = isPostgres && script[i].StartsWith("# differs", StringComparison.Ordinal) ? 2 : textsToDiffer;
                 continue;
             }
 
@@ -23,7 +26,16 @@ internal static class UserScript
             string got = await answer(parts[0], parts[1]);
             if (Sorted(got, parts[1]) != Sorted(wanted, parts[1]))
             {
-                different.Add($"{script[i]}\n    wanted {wanted}\n    got    {got}");
+                if (textsToDiffer == 0)
+                {
+                    different.Add($"{script[i]}\n    wanted {wanted}\n    got    {got}");
+                }
+
+                textsToDiffer = 0;
+            }
+            else if (textsToDiffer > 0 && --textsToDiffer == 0)
+            {
+                different.Add($"the mark before line {i + 1} is wrong: PostgreSQL gives the same answers");
             }
 
             i += wanted.Length > 0 ? 1 : 0;
