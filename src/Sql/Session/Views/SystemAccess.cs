@@ -157,6 +157,7 @@ internal sealed class SystemAccess(
         }
 
         rights.CheckMayEnd(session.Login);
+        Audit("cancel_statement", "cancelled a statement", session.Login);
         session.Cancel();
         return true;
     }
@@ -169,10 +170,17 @@ internal sealed class SystemAccess(
         }
 
         rights.CheckMayEnd(session.Login);
+        Audit("terminate_session", "ended a session", session.Login);
         var reason = new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command");
         session.Login.End(reason);
         return processId == login.ProcessId ? throw reason : true;
     }
+
+    private void Audit(string title, string action, Commands.ISessionLogin other) => engine.Options.Audit?.Tell(
+        new AuditEvent(title, AuditSeverity.Medium, login.Name, $"{action} of user `{other.Name}`")
+        {
+            Fields = [("user", other.Name), ("pid", $"{other.ProcessId}")],
+        });
 
     IReadOnlyCollection<RecoverySpan> ISystemAccess.RecoveryWindow => engine.Options.RecoveryWindow?.Invoke() ?? [];
 

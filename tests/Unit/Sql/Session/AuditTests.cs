@@ -148,6 +148,18 @@ public sealed class AuditTests : IAuditLog
             Take());
     }
 
+    [Fact]
+    public async Task Ending_the_work_of_a_session_is_recorded()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(this);
+        await server.RunAsync("create user ann");
+        await using SqlClient ann = server.LogIn("ann"), admin = server.Connect();
+        Take();
+        await admin.RunAsync($"select pg_cancel_backend(-1), pg_cancel_backend({ann.ProcessId}), pg_terminate_backend({ann.ProcessId})");
+        string fields = $"user=ann pid={ann.ProcessId}";
+        Assert.Equal([$"medium cancel_statement admin {fields}", $"medium terminate_session admin {fields}"], Take());
+    }
+
     void IAuditLog.Tell(AuditEvent what) =>
         told.Add($"{what.Severity.ToString().ToLowerInvariant()} {what.Title} {what.Initiator} {string.Join(' ', what.Fields.Select(field => $"{field.Name}={field.Value}"))}");
 
