@@ -139,7 +139,7 @@ internal static class MetricTable
             Gauge("pico_archive_lsn", None, "Everything up to this LSN is archived; 0 while that is not known"),
             Gauge("pico_archive_lag_seconds", None, "Upper bound on the age of the oldest commit not yet archived; on the home's primary, of the oldest commit of any replicaset that no restorable mark covers"),
             Gauge("pico_repository_lag_seconds", None, "Age of the oldest commit that a further repository lacks", "archive"),
-            Gauge("pico_marks_total", None, "Marks that the home's primary has logged since it became primary: points in time of a sharded cluster"),
+            Count("pico_marks_total", None, "Marks that the home's primary has logged since it became primary: points in time of a sharded cluster"),
             Gauge("pico_archive_gaps_total", None, "Parts of the log that could not be archived since the start: run BACKUP after each gap"),
             Gauge("pico_archive_failures_total", None, "Failed attempts to write to the archive since the start"),
         ]),

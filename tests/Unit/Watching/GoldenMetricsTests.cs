@@ -59,6 +59,15 @@ public sealed partial class GoldenMetricsTests
     }
 
     [Fact]
+    public void Only_released_gauges_break_the_naming_rule_of_counters()
+    {
+        IEnumerable<string> released = Lines("../../EndToEnd/Watching/released-metrics.txt").Select(line => line.Split(' ')[0]);
+        Assert.DoesNotContain(
+            MetricTable.ByName.Keys.Except(released),
+            name => name.EndsWith("_total", StringComparison.Ordinal) && MetricTable.ByName[name].Type != MetricType.Counter);
+    }
+
+    [Fact]
     public void Board_and_alerts_name_only_metrics_that_exist()
     {
         string texts = Rules + File.ReadAllText(Beside("../../../packaging/monitoring/dashboard.json"));
