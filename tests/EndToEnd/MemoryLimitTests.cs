@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -46,6 +47,19 @@ public sealed class MemoryLimitTests : IDisposable
         await instance.StartAgainAsync();
         Assert.Equal(700_005L, await instance.ScalarAsync("SELECT count(*) + (SELECT min(a) FROM wide) FROM thin"));
         RequireUnderLimit(instance);
+    }
+
+    [Fact]
+    [Trait("speed", "long")]
+    public async Task Memory_goes_back_to_the_system_after_a_drop()
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", "2G");
+        await instance.ScalarAsync("CREATE TABLE t (id bigint PRIMARY KEY, a bigint, s text)");
+        await instance.ScalarAsync("INSERT INTO t SELECT g, g, repeat('x', 200) FROM generate_series(1, 700000) g");
+        await instance.ScalarAsync("UPDATE t SET a = a + 1");
+        Assert.InRange(instance.PeakMebibytes, 400, 2048);
+        await instance.ScalarAsync("DROP TABLE t");
+        await Poll.UntilAsync(() => instance.ResidentMebibytes < 250, "the process has under 250 MiB", seconds: 60, pauseMs: 500);
     }
 
     [Theory]

@@ -12,9 +12,6 @@ public sealed class FailoverTests : IDisposable
 {
     private const int Writers = 8;
 
-    /// <summary>Errors that a client may see while somebody takes over: each says that trying again is right, or that the outcome is unknown.</summary>
-    private static readonly string[] Retryable = ["connection", "timeout", "57P01", "57P03", "40003", "40001", "08006", "08001", "08007", "25006"];
-
     private readonly TempDirectory directory = new();
 
     public void Dispose() => directory.Dispose();
@@ -70,6 +67,6 @@ public sealed class FailoverTests : IDisposable
         string report = $"replication factor {replicationFactor}, {rounds} kills, {writers.Acks.Count} acknowledged rows, none lost; {KillRounds.Describe(times)}; clients saw {AckedWriters.Describe(writers.Failures)}";
         TestContext.Current.TestOutputHelper?.WriteLine(report);
         TestContext.Current.SendDiagnosticMessage(report);
-        Assert.DoesNotContain(writers.Failures.Keys, kind => !Retryable.Any(state => kind.StartsWith(state, StringComparison.Ordinal)));
+        Assert.DoesNotContain(writers.Failures.Keys, kind => !FailoverErrors.IsRetryable(kind));
     }
 }

@@ -152,13 +152,7 @@ internal sealed class AckedWriters : IAsyncDisposable
         }
         catch (Exception broken) when (broken is NpgsqlException or TimeoutException or OperationCanceledException or ObjectDisposedException or InvalidOperationException or IOException)
         {
-            string kind = broken switch
-            {
-                PostgresException refused => $"{refused.SqlState} {refused.MessageText}",
-                TimeoutException or { InnerException: TimeoutException } => "timeout",
-                _ => "connection",
-            };
-            failures.AddOrUpdate(kind, 1, static (_, times) => times + 1);
+            failures.AddOrUpdate(FailoverErrors.KindOf(broken), 1, static (_, times) => times + 1);
         }
     }
 }

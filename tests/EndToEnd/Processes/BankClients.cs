@@ -83,9 +83,10 @@ internal sealed class BankClients : IAsyncDisposable
 
     /// <summary>Ends the clients; gives what was done, for the test's output. Throws when anything was wrong at any time.</summary>
     /// <param name="through">Whom to ask for the last account.</param>
-    public async Task<string> CloseAsync(InstanceProcess through)
+    /// <param name="alsoExpected">More SQLSTATEs that clients may have seen.</param>
+    public async Task<string> CloseAsync(InstanceProcess through, params string[] alsoExpected)
     {
-        await clients.StopAsync();
+        await clients.StopAsync(alsoExpected);
         await CheckAsync(through, Transfers);
         Assert.Equal(BankTransfer.Forms, Transfers.DistinctBy(id => id % BankTransfer.Forms).Count());
         return $"{Acknowledged} transfers, counted {looks} times, none lost; clients saw {clients.Failures}";

@@ -14,10 +14,6 @@ namespace Picodata.EndToEnd;
 /// <param name="options">More parts of the connection string.</param>
 internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string options = "") : IAsyncDisposable
 {
-    /// <summary>Each says that trying again is right, or that the outcome is unknown.</summary>
-    private static readonly string[] Retryable =
-        ["connection", "timeout", "25006", "57P01", "57P03", "40003", "40001", "40P01", "08006", "08001", "08007"];
-
     private readonly ConcurrentDictionary<string, int> failures = new();
     private readonly CancellationTokenSource over = new();
     private readonly List<Task> clients = [];
@@ -61,11 +57,13 @@ internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string 
         what, seconds: 60, pauseMs: 10, detail: () => $"clients saw {Failures}");
 
     /// <summary>Lets each client finish its step. Throws if one has got a wrong answer, or an error that drivers do not retry.</summary>
-    public async Task StopAsync()
+    /// <param name="alsoExpected">More SQLSTATEs that clients may have seen.</param>
+    public async Task StopAsync(params string[] alsoExpected)
     {
         await DisposeAsync();
         ThrowIfWrong();
-        string[] strange = [.. failures.Keys.Where(kind => !Retryable.Any(state => kind.StartsWith(state, StringComparison.Ordinal)))];
+        string[] strange =
+            [.. failures.Keys.Where(kind => !FailoverErrors.IsRetryable(kind) && !alsoExpected.Append("40P01").Contains(kind[..5]))];
         if (strange.Length > 0)
         {
             throw new InvalidOperationException($"clients saw {string.Join("; ", strange)}");
@@ -111,16 +109,9 @@ internal sealed class RetryingClients(Func<InstanceProcess[]> instances, string 
             catch (Exception broken) when (broken is NpgsqlException or TimeoutException or OperationCanceledException
                 or InvalidOperationException or IOException or SocketException)
             {
-                failures.AddOrUpdate(KindOf(broken), 1, static (_, times) => times + 1);
+                failures.AddOrUpdate(FailoverErrors.KindOf(broken), 1, static (_, times) => times + 1);
                 await Task.Delay(5);
             }
         }
     }
-
-    private static string KindOf(Exception error) => error switch
-    {
-        PostgresException refused => $"{refused.SqlState} {refused.MessageText}",
-        TimeoutException or { InnerException: TimeoutException } => "timeout",
-        _ => "connection",
-    };
 }

@@ -39,7 +39,7 @@ public sealed class ShardedUpgradeTests
 
         await cluster.Home.ScalarAsync("BACKUP INCREMENTAL");
         await bank.GoOnAsync(50);
-        await bank.CloseAsync(cluster.Home);
+        await bank.CloseAsync(cluster.Home, "25006", "57P03"); // the codes of 0.2.0 at a failover
         await cluster.UntilArchivedAsync();
         cluster.Kill();
         await bank.CheckAsync((await cluster.RestoreAsync("mixed", 0, "restore", "--path", backup)).Instance, mixed);
