@@ -50,13 +50,14 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     public static bool IsHeapRefusal(DbException error) => error is { SqlState: SqlStates.OutOfMemory, Message: HeapRefusal };
 
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
-    public void Take(long bytes)
+    /// <param name="hint">Replaces <see cref="Hint"/>.</param>
+    public void Take(long bytes, string? hint = null)
     {
         if (Refusal(bytes) is { } full)
         {
             throw new DbException(
                 SqlStates.OutOfMemory, $"out of memory: {full.Holds} of {full.Whose} would take more than {full.Limit >> 20} MB",
-                hint: full.Hint);
+                hint: hint ?? full.Hint);
         }
 
         Expect(bytes);

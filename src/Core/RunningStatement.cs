@@ -8,7 +8,11 @@ public static class RunningStatement
 {
     private const long SmallValue = 1 << 20;
 
-    private static readonly AsyncLocal<Ending?> current = new();
+    /// <summary>The callback runs on each thread that begins or stops serving a session.</summary>
+    private static readonly AsyncLocal<Ending?> current = new(static _ => StackMemory.Release());
+
+    /// <summary>The memory of the session; null when no statement is running.</summary>
+    internal static MemoryShare? Share => current.Value?.Values.RunningShare;
 
     /// <summary>What a session cancels its statement by. One for all of its statements.</summary>
     public sealed class Ending

@@ -8,10 +8,22 @@ public static class StackGuard
     /// <summary>The limit for nested syntax. A deep stack slows every session, because each garbage collection scans it.</summary>
     public const int MaxLevels = 4096;
 
-    /// <summary>Throws 54001 when the stack of this thread is nearly used up.</summary>
-    public static void Check()
+    /// <summary>False when the stack of this thread is nearly used up. Throws 53200 when the session has no memory for it.</summary>
+    public static bool HasRoom()
     {
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        {
+            return false;
+        }
+
+        StackMemory.Cover();
+        return true;
+    }
+
+    /// <summary>Throws 54001 unless the stack <see cref="HasRoom"/>.</summary>
+    public static void Check()
+    {
+        if (!HasRoom())
         {
             throw new DbException(
                 SqlStates.StatementTooComplex, "stack depth limit exceeded", hint: "write the expression with less nesting");

@@ -15,6 +15,8 @@ public sealed class ValueMemory(MemoryShare share)
     private long statementLimit, reserved;
     private volatile bool isRunning;
 
+    internal MemoryShare? RunningShare => isRunning ? share : null;
+
     /// <summary>Starts counting values.</summary>
     /// <param name="limit">The statement's memory limit in bytes; 0 for none.</param>
     public void Begin(long limit)
@@ -84,5 +86,6 @@ public sealed class ValueMemory(MemoryShare share)
     {
         isRunning = false;
         Release();
+        StackMemory.Release();
     }
 }

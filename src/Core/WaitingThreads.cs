@@ -74,7 +74,27 @@ public sealed class WaitingThreads(string name, int most)
             threads++;
         }
 
-        new Thread(RunAll) { IsBackground = true, Name = name }.Start();
+        StartThread();
+    }
+
+    /// <summary>If the system gives no more threads, the work waits for one of the others. Throws only when there is none.</summary>
+    private void StartThread()
+    {
+        try
+        {
+            // The thread outlives this work, so it must not inherit the caller's session.
+            new Thread(RunAll) { IsBackground = true, Name = name }.UnsafeStart();
+        }
+        catch (Exception refused) when (refused is OutOfMemoryException or ThreadStartException)
+        {
+            lock (gate)
+            {
+                if (--threads == 0)
+                {
+                    throw;
+                }
+            }
+        }
     }
 
     private void RunAll()

@@ -57,12 +57,23 @@ public sealed class PgConnectionService
 
     internal TlsAcceptor? Tls => tls;
 
+    /// <summary>The message with 53300 for a connection that is closed without being served.</summary>
+    public static byte[] Refusal(string hint)
+    {
+        using var writer = new FrameWriter();
+        writer.Error(TooManyClients(hint), "FATAL");
+        return writer.Written.ToArray();
+    }
+
+    private static DbException TooManyClients(string hint) =>
+        new(SqlStates.TooManyConnections, "sorry, too many clients already", hint: hint);
+
     /// <summary>Serves one connection to its end. Never throws for what a client does.</summary>
     public async Task RunAsync(ConnectionContext connection)
     {
         var served = new PgConnection(this, connection);
-        _pending.Add(served, connection.RemoteEndPoint, Math.Max(Options.MaxPendingLogins, Engine.LoginsAtOnce))?.Terminate(
-            new DbException(SqlStates.TooManyConnections, "sorry, too many clients already", hint: TooManyLogins));
+        _pending.Add(served, connection.RemoteEndPoint, Math.Max(Options.MaxPendingLogins, Engine.LoginsAtOnce))
+            ?.Terminate(TooManyClients(TooManyLogins));
         VanishedClients.Watch(connection);
 
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -27,7 +27,10 @@ public sealed record PgWireOptions
     /// Connections that have not logged in yet, at a time; surplus is closed with 53300.
     /// A higher <see cref="Sql.ISqlEngine.LoginsAtOnce"/> replaces it.
     /// </summary>
-    public int MaxPendingLogins { get; init; } = 500;
+    public int MaxPendingLogins { get; init; } = LeastPendingLogins;
+
+    /// <summary>The default of <see cref="MaxPendingLogins"/>.</summary>
+    public const int LeastPendingLogins = 500;
 
     /// <summary>How long a statement may still run after its client closed the connection.</summary>
     public TimeSpan LostClientGrace { get; init; } = TimeSpan.FromSeconds(1);

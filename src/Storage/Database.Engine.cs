@@ -16,7 +16,7 @@ public sealed partial class Database
     public SearchIndexes SearchIndexes { get; }
 
     /// <summary>A place in the directory where statements keep rows that do not fit in their memory.</summary>
-    public Files.ScratchSpace NewScratchSpace() => new(environment.Files, Options.Directory, () => UsedMemory);
+    public Files.ScratchSpace NewScratchSpace(Func<bool> mayOpen) => new(environment.Files, Options.Directory, () => UsedMemory, mayOpen);
 
     /// <summary>The newest committed schema.</summary>
     public DatabaseSchema Schema => Engine.Schema;

@@ -153,6 +153,9 @@ public static class SqlStates
     public const string SnapshotTooOld = "72000";
     public const string WithCheckOptionViolation = "44000";
 
+    /// <summary>The instance has no thread or file descriptor left for the statement. Try again, or raise the limit in the hint.</summary>
+    public const string InsufficientResources = "53000";
+
     /// <summary>The disk is full, and the transaction was rolled back. Free some space; writing resumes without a restart.</summary>
     public const string DiskFull = "53100";
 

@@ -106,6 +106,7 @@ internal sealed class PolledStream : SocketLikeStream, IPolledSocket
 
     private static async Task<Stream> ConnectAsync(IPEndPoint address, CancellationToken cancel)
     {
+        DescriptorReserve.ForPeers.RequireRoom();
         var stream = new PolledStream(new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, Blocking = false });
         try
         {

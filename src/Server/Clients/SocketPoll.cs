@@ -143,20 +143,13 @@ internal sealed unsafe class SocketPoll
         return hadWork;
     }
 
+    /// <summary>If the system gives no more threads, the held one takes the next turn when it is free.</summary>
     private void Relieve(int place)
     {
         var next = new Turn();
-        try
-        {
-            Begin(next);
-            turns[place].IsOver = true;
-            turns[place] = next;
-        }
-        catch (OutOfMemoryException)
-        {
-            // the system gives no more threads: the held one keeps its turn, and the next look tries again
-            next.IsOver = true;
-        }
+        Begin(next);
+        turns[place].IsOver = true;
+        turns[place] = next;
     }
 
     /// <summary>One thread's time as a polling thread.</summary>

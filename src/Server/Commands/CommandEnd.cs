@@ -8,7 +8,7 @@ namespace Picodata.Server;
 /// </summary>
 internal static class CommandEnd
 {
-    private const int Failed = 1, SignalBase = 128, FewestFiles = 256;
+    private const int Failed = 1, SignalBase = 128, FewestFiles = DescriptorReserve.FewestFiles;
 
     /// <summary>Runs a command. The text of a fault of the program is longer with PICODATA_LOG_LEVEL=debug.</summary>
     public static async Task<int> RunAsync(Func<Task<int>> command)

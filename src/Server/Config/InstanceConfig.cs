@@ -72,6 +72,9 @@ internal sealed class InstanceConfig
         Math.Min(MemoryLimit ?? long.MaxValue, MachineMemory.Own.Limit), GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
         Size("instance.memtx.memory"), Size("instance.client_memory"));
 
+    /// <inheritdoc cref="ThreadBudget"/>
+    public int StatementThreads => ThreadBudget.ForStatements(Memory.Limit, Environment.ProcessorCount, KernelFiles.Own);
+
     /// <summary>Whether the group may read the instance's files; null: where it could before.</summary>
     public bool? GroupAccess => Text("instance.group_access") is { Length: > 0 } said ? said == "true" : null;
 

@@ -25,7 +25,8 @@ internal static class ClusterDoor
             sockets.UnsafePreferInlineScheduling = true;
             sockets.WaitForDataBeforeAllocatingBuffer = false;
         });
-        builder.Services.AddSingleton<IConnectionListenerFactory, PolledTransport>();
+        builder.Services.AddSingleton<IConnectionListenerFactory>(
+            new GuardedTransport(new PolledTransport(), DescriptorReserve.ForPeers, loggers.CreateLogger("Iproto")));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

@@ -114,6 +114,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
             CheckDefinitions = next => SealRules.RequireKept(next, here.Time.GetUtcNow()),
             Reload = here.Reloading.Run,
             ClientMemory = here.ClientMemory,
+            MostThreads = here.Config.StatementThreads,
+            MayOpenFile = DescriptorReserve.ForClients.HasRoom,
             LoginSecret = SHA256.HashData([.. options.ClusterUuid.ToByteArray(), .. Encoding.UTF8.GetBytes(cookie)]),
             ClusterFacts = facts,
             JudgeAtHome = logins.JudgeAsync,
@@ -350,7 +352,13 @@ internal sealed class ClusterInstance : IAsyncDisposable
                 ServiceCookie.FileName, here.Files.Directory, host, number);
         }
 
-        var door = new PeerDoor(here.Services, cookie, () => member.Identity, here.Loggers.CreateLogger("Iproto"), ending.Token, tls) { Counters = here.Files.Metrics.Peers };
+        var door = new PeerDoor(here.Services, cookie, () => member.Identity, here.Loggers.CreateLogger("Iproto"), ending.Token, tls)
+        {
+            Counters = here.Files.Metrics.Peers,
+
+            // After a failover, the relayed sessions and the instances themselves connect at once.
+            MostGreetings = () => 2 * Sessions.UnprovedConnections,
+        };
         try
         {
             port = await ClusterDoor.OpenAsync(listen, door, here.Loggers, stop);

@@ -5,8 +5,10 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Picodata.Core;
 using Picodata.PluginHost;
 
@@ -20,8 +22,8 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
 {
     private const string Good = """{"status":"ok"}""";
 
-    /// <summary>As for log-ins in progress. Kestrel would buffer 1 MiB for each of any number of connections.</summary>
-    private const int LeastConnections = 500, MostUnreadBytes = 64 << 10;
+    /// <summary>Kestrel would buffer 1 MiB for each connection.</summary>
+    private const int MostUnreadBytes = 64 << 10;
 
     private readonly ConnectionsByAddress<ConnectionContext> connections = new();
     private volatile bool hasStarted;
@@ -36,7 +38,7 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
         ServerTls? tls = config.HttpTls is { } files ? new ServerTls(files, instance.Reloading, "HTTPS") : null;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
-        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.MaxReadBufferSize = MostUnreadBytes).ConfigureKestrel(kestrel =>
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Listen(ListenAddress.Of(listen.Host, listen.Port), options =>
@@ -46,6 +48,10 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
                 tls?.Protect(options);
             });
         });
+        var sockets = new SocketTransportFactory(
+            Options.Create(new SocketTransportOptions { MaxReadBufferSize = MostUnreadBytes }), loggers);
+        builder.Services.AddSingleton<IConnectionListenerFactory>(
+            new GuardedTransport(sockets, DescriptorReserve.ForPeers, loggers.CreateLogger("Http")));
         WebApplication door = builder.Build();
         var own = new HttpDispatch(instance.Page, config.WhyNoPage, AnswerAsync, loggers.CreateLogger("Http"));
         door.Run(context => context.Request.Path.StartsWithSegments(PluginRuntime.HttpRoot)
@@ -65,7 +71,7 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        connections.Add(connection, connection.RemoteEndPoint, Math.Max(LeastConnections, instance.Sessions.LoginsAtOnce))?.Abort();
+        connections.Add(connection, connection.RemoteEndPoint, instance.Sessions.UnprovedConnections)?.Abort();
         try
         {
             await next(connection);

@@ -109,6 +109,8 @@ internal sealed class InstanceHost
             "memory: {Limit} MiB for the process, {Rows} MiB for rows, {Work} MiB for transactions and clients"
                 + " ({Clients} MiB of it for clients, and half of that for one session)",
             memory.Limit >> 20, memory.Rows >> 20, memory.Work >> 20, memory.Clients >> 20);
+        log.LogInformation(
+            "limits: {Threads} threads for statements, {Files} open files", config.StatementThreads, Posix.OpenFilesLimit());
         if (memory.Warning is { } tooMuch)
         {
             log.LogWarning("{Warning}", tooMuch);
@@ -252,7 +254,13 @@ internal sealed class InstanceHost
             sockets.WaitForDataBeforeAllocatingBuffer = false;
             sockets.Backlog = 1024;
         });
-        builder.Services.AddSingleton<IConnectionListenerFactory, PolledTransport>();
+
+        // The admin socket has another transport, and may use the reserve.
+        builder.Services.AddSingleton<IConnectionListenerFactory>(
+            new GuardedTransport(new PolledTransport(), DescriptorReserve.ForClients, log)
+            {
+                Refusal = PgConnectionService.Refusal("close connections, or raise the limit on open files (LimitNOFILE, ulimit -n)"),
+            });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

@@ -27,7 +27,12 @@ internal sealed record PeerIdentity(string ClusterName, Guid ClusterUuid, Guid I
 /// <param name="tls">Null: connections are as the network brings them.</param>
 internal sealed class PeerDoor(IPeerService service, string password, Func<PeerIdentity> identity, ILogger log, CancellationToken stopping, PeerTls? tls = null)
 {
+    private readonly ConnectionsByAddress<ConnectionContext> greeting = new();
+
     public PeerCounters Counters { get; init; } = new();
+
+    /// <summary>The limit of connections that have not yet proved the password and said hello.</summary>
+    public Func<int> MostGreetings { get; init; } = static () => int.MaxValue;
 
     /// <summary>Serves one connection to its end. Never throws for what a peer does.</summary>
     public async Task RunAsync(ConnectionContext connection)
@@ -35,12 +40,16 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, connection.ConnectionClosed);
         await using var socket = new PeerSocket(connection, Counters);
         Counters.Accepted.Add();
+        greeting.Add(connection, connection.RemoteEndPoint, MostGreetings())?.Abort();
         try
         {
             (Stream stream, PeerPass pass) = tls is null ? (socket.Bytes, PeerPass.None) : await tls.AcceptAsync(connection.Transport, socket.Bytes, ending.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
             {
-                await new PeerVisit(this, socket, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass).ServeAsync(ending.Token).ConfigureAwait(false);
+                var visit = new PeerVisit(this, socket, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass);
+                await visit.GreetAsync(ending.Token).ConfigureAwait(false);
+                greeting.Remove(connection);
+                await visit.ServeAsync(ending.Token).ConfigureAwait(false);
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException or ObjectDisposedException)
@@ -49,6 +58,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         }
         finally
         {
+            greeting.Remove(connection);
             Counters.Closed.Add();
         }
     }
@@ -66,7 +76,6 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
 
         public async Task ServeAsync(CancellationToken stop)
         {
-            await GreetAsync(stop).ConfigureAwait(false);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, hasSaidHello && !staysPolled ? socket.LeavePoll() : default);
             CancellationToken cancel = ending.Token;
             while (hasSaidHello && await Iproto.ReadFrameAsync(stream, cancel).ConfigureAwait(false) is { } frame)
@@ -83,7 +92,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         }
 
         /// <summary>Greeting, proof and hello, one after the other, within a time limit; returns without hello when the other side has ended.</summary>
-        private async Task GreetAsync(CancellationToken cancel)
+        public async Task GreetAsync(CancellationToken cancel)
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(GreetingLimit);

@@ -129,6 +129,7 @@ internal sealed class PeerLine : IAsyncDisposable
             return await PolledStream.ConnectAsync(host, port, cancel).ConfigureAwait(false);
         }
 
+        DescriptorReserve.ForPeers.RequireRoom();
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {

@@ -88,7 +88,8 @@ internal sealed class InstancePlugins : IPluginInstance
         (string host, int port) = listener.Settings.Listen;
         try
         {
-            IConnectionListener socket = new PolledTransport().BindAsync(PolledTransport.At(ListenAddress.Of(host, port))).AsTask().Result;
+            var transport = new GuardedTransport(new PolledTransport(), DescriptorReserve.ForClients, here.Log);
+            IConnectionListener socket = transport.BindAsync(PolledTransport.At(ListenAddress.Of(host, port))).AsTask().Result;
             return new BoundPort(socket, listener.Tls is { } tls ? (connection, cancel) => EncryptAsync(tls, connection, cancel) : null);
         }
         catch (Exception taken) when (taken is AddressInUseException or SocketException or ConfigException)

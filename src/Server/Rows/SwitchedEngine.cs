@@ -18,6 +18,9 @@ internal sealed class SwitchedEngine : ISqlEngine
     /// <summary>Connections wait during a change of the role, so the last engine's number holds until the next one serves.</summary>
     public int LoginsAtOnce => Current?.LoginsAtOnce ?? formerLoginsAtOnce;
 
+    /// <summary>The limit of log-ins in progress, for the other ports that accept connections without a password.</summary>
+    public int UnprovedConnections => Math.Max(PgWire.PgWireOptions.LeastPendingLogins, LoginsAtOnce);
+
     private Serving Now => current ?? throw new DbException(
         SqlStates.CannotConnectNow, "the instance cannot run SQL sessions right now",
         hint: "it is starting or changing its role; connect again");

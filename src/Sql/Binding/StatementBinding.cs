@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
@@ -53,7 +52,7 @@ internal sealed class StatementBinding(
     {
         RunningStatement.ThrowIfCancelled(++entered);
         Size.AddNode();
-        if (++depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (++depth > MaxDepth || !StackGuard.HasRoom())
         {
             throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", position: position);
         }

@@ -112,7 +112,7 @@ internal sealed class TextNames
     private void Visit(object? node, ImmutableHashSet<string> commonTables)
     {
         RunningStatement.ThrowIfCancelled(places.Count);
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (!StackGuard.HasRoom())
         {
             throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded");
         }

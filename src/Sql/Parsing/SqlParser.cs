@@ -406,7 +406,7 @@ public sealed partial class SqlParser
     /// <summary>One level deeper; every call has its <see cref="Leave"/>, except when an error ends the parse.</summary>
     private void Enter()
     {
-        if (++_depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (++_depth > MaxDepth || !StackGuard.HasRoom())
         {
             throw TooDeep();
         }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
@@ -162,7 +161,7 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
 
     private Datum Run(RoutineFrame frame, bool asksRight)
     {
-        if (depth >= MostDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (depth >= MostDepth || !StackGuard.HasRoom())
         {
             throw RoutineErrors.TooDeep();
         }

@@ -41,6 +41,7 @@ internal sealed class SessionCore
         var memory = new StatementMemory(0, Share);
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share))
         {
+            Thread = new CallThread(engine.Seats, engine.Quota, isAdmin: user.Id == UserCatalog.Admin),
             Watch = Refusal is { } refusal ? new RoundWatch(engine.Time, refusal, () => Work!.Cancel(CancelReason.LeftToHome)) : null,
         };
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();

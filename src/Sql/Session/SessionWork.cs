@@ -41,7 +41,7 @@ internal sealed class SessionWork(
     /// <summary>Of the running call.</summary>
     public CancellationToken Token => source.Token;
 
-    public CallThread Thread { get; } = new(engine.Seats);
+    public required CallThread Thread { get; init; }
 
     /// <summary>True while a text is being parsed. An error then comes from the parser.</summary>
     public bool IsParsing { get; set; }

@@ -40,7 +40,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Sessions = new SessionRegistry(committed, options.ClientMemory, ids, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
         Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf, planBudget);
-        WaitingThreads = new WaitingThreads("statement", SystemParameter.MostConnections + SessionsOfAdmin);
+        Quota = new ThreadQuota(options.MostThreads);
     }
 
     /// <summary>Sessions that act for those of other instances.</summary>
@@ -74,7 +74,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     internal TimeSlice NewSlice() => new(Time, Seats.OutnumberCores, Cancels);
 
     /// <summary>For statements that wait for other instances, or find no seat.</summary>
-    internal WaitingThreads WaitingThreads { get; }
+    internal ThreadQuota Quota { get; }
 
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];

@@ -39,6 +39,12 @@ public sealed record SqlEngineOptions
     /// <summary>Memory of the instance for what clients send and get, and their statements hold.</summary>
     public Core.MemoryShare ClientMemory { get; init; } = Core.MemoryShare.Free;
 
+    /// <summary>The statements that may have a thread of their own at the same time.</summary>
+    public int MostThreads { get; init; } = SystemParameter.MostConnections;
+
+    /// <summary>False while the process must keep its remaining file descriptors for itself.</summary>
+    public Func<bool> MayOpenFile { get; init; } = static () => true;
+
     /// <summary>Judges an answer to a log-in's question, given who answers, whether rightly and whether over HTTP, where guesses of the whole cluster are counted; null when nobody answers there. Null at that very place.</summary>
     public Func<string, bool, bool, ValueTask<LoginVerdict?>>? JudgeAtHome { get; init; }
 

@@ -22,6 +22,7 @@ public sealed class SqlStateTests
         [SqlStates.InvalidPassword] = "Unit/PgWire/AuthenticationTests.cs",
         [SqlStates.StatementCompletionUnknown] = "Unit/Durability/CrashWorkload.cs",
         [SqlStates.DeadlockDetected] = "Unit/Sql/Execution/WriteTests.cs",
+        [SqlStates.InsufficientResources] = "Unit/Sql/Session/SystemResourceTests.cs",
         [SqlStates.DiskFull] = "Unit/Durability/FullDiskTests.cs",
         [SqlStates.OutOfMemory] = "Unit/Sql/Execution/OperatorTests.cs",
         [SqlStates.TooManyConnections] = "Unit/Sql/Session/SessionBoundsTests.cs",

@@ -33,8 +33,7 @@ public sealed class RecursionTests
         IsGuard(callee)
             || (IsOwn(callee.DeclaringType) && callee.Name is "Enter" or "Ensure" && CallGraph.Named(callee.Resolve()).Any(IsGuard)));
 
-    private static bool IsGuard(MethodReference method) =>
-        method.DeclaringType.Name == "StackGuard" || method.Name.EndsWith("EnsureSufficientExecutionStack", StringComparison.Ordinal);
+    private static bool IsGuard(MethodReference method) => method.DeclaringType.Name == "StackGuard";
 
     /// <summary>The lines of bounded.txt that would cover a method.</summary>
     private static IEnumerable<string> LinesFor(MethodDefinition method)

@@ -10,7 +10,7 @@ public sealed class MachineMemoryTests
 
     private readonly Dictionary<string, string> files = new() { ["/proc/meminfo"] = "MemTotal:       16777216 kB\nMemAvailable:    8388608 kB\n" };
 
-    private long Available => new MachineMemory(files.GetValueOrDefault).Available;
+    private long Available => new MachineMemory(new(files.GetValueOrDefault)).Available;
 
     [Fact]
     public void Without_a_limit_it_is_the_machines()
@@ -52,12 +52,12 @@ public sealed class MachineMemoryTests
     [Fact]
     public void The_limit_is_the_least_of_the_machine_and_the_groups()
     {
-        Assert.Equal(16 * GiB, new MachineMemory(files.GetValueOrDefault).Limit);
+        Assert.Equal(16 * GiB, new MachineMemory(new(files.GetValueOrDefault)).Limit);
         files["/proc/self/cgroup"] = "0::/system.slice/database.service\n";
         files["/sys/fs/cgroup/system.slice/memory.max"] = $"{2 * GiB}\n";
         files["/sys/fs/cgroup/system.slice/database.service/memory.max"] = "max\n";
-        Assert.Equal(2 * GiB, new MachineMemory(files.GetValueOrDefault).Limit);
+        Assert.Equal(2 * GiB, new MachineMemory(new(files.GetValueOrDefault)).Limit);
         files.Clear();
-        Assert.Equal(long.MaxValue, new MachineMemory(files.GetValueOrDefault).Limit);
+        Assert.Equal(long.MaxValue, new MachineMemory(new(files.GetValueOrDefault)).Limit);
     }
 }

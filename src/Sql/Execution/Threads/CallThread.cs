@@ -1,9 +1,11 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Execution;
 
 /// <summary>Tracks the thread on which the running call of a session executes, and the call's seat in the pool.</summary>
-internal sealed class CallThread(PoolSeats seats)
+internal sealed class CallThread(PoolSeats seats, ThreadQuota quota, bool isAdmin)
 {
-    private bool hasSeat, isLong;
+    private bool hasSeat, hasQuota, isLong;
 
     /// <summary>The thread that the call has moved to; 0: none yet.</summary>
     private int ownThread;
@@ -34,6 +36,18 @@ internal sealed class CallThread(PoolSeats seats)
     /// </summary>
     public bool MustLeave => isLong && ownThread != Environment.CurrentManagedThreadId;
 
+    /// <summary>The threads that may block. The first use in a call can throw 53000 (<see cref="ThreadQuota"/>).</summary>
+    public WaitingThreads Own()
+    {
+        if (!hasQuota)
+        {
+            quota.Take(isAdmin);
+            hasQuota = true;
+        }
+
+        return quota.Threads;
+    }
+
     /// <summary>From here on the call may take long.</summary>
     public CallThread Long()
     {
@@ -47,7 +61,7 @@ internal sealed class CallThread(PoolSeats seats)
     /// <summary>What follows may run on a thread of the client's socket.</summary>
     public void Flushed() => ownThread = 0;
 
-    /// <summary>Ends the call and frees its seat.</summary>
+    /// <summary>Ends the call and frees its seat and its thread.</summary>
     public void End()
     {
         LacksSeat = isLong = false;
@@ -56,6 +70,12 @@ internal sealed class CallThread(PoolSeats seats)
         {
             hasSeat = false;
             seats.Leave();
+        }
+
+        if (hasQuota)
+        {
+            hasQuota = false;
+            quota.Leave();
         }
     }
 }

@@ -5,7 +5,7 @@ namespace Picodata.Sql.Execution;
 /// <summary>Chooses the thread on which the open statement of a session continues.</summary>
 internal interface IStatementThreads
 {
-    /// <summary>For pulling rows. A brief local statement stays on its thread.</summary>
+    /// <summary>For pulling rows. A brief local statement stays on its thread. Never throws, because an awaiter calls it.</summary>
     StatementThread ReachRows { get; }
 }
 

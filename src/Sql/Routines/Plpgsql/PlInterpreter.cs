@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Types;
 
@@ -109,7 +108,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
     /// <summary>Runs any statement but an assignment, which is the most frequent one and contains no others.</summary>
     private Flow RunOne(PlStatement statement)
     {
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (!StackGuard.HasRoom())
         {
             throw RoutineErrors.TooDeep();
         }

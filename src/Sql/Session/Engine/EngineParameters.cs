@@ -14,7 +14,7 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     /// <summary>Bytes that one statement may hold.</summary>
     public long StatementMemoryLimit { get; private set; } = 256 << 20;
 
-    public Storage.Files.ScratchSpace Scratch { get; } = database.NewScratchSpace();
+    public Storage.Files.ScratchSpace Scratch { get; } = database.NewScratchSpace(options.MayOpenFile);
 
     /// <summary>The time limit for sessions that set none; zero for no limit.</summary>
     public TimeSpan StatementTimeout { get; private set; }

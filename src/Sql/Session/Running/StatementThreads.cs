@@ -11,6 +11,7 @@ namespace Picodata.Sql;
 /// 1. A brief local statement stays on the thread of the client's socket.
 /// 2. A statement that may take long moves to the pool, if the pool has a seat for it.
 /// 3. A statement without a seat, or one that may block for other instances or in a function, gets a thread of its own.
+///    If the <see cref="ThreadQuota"/> is used up, it gets 53000.
 /// 4. All statements inside of a function run on the thread of the call.
 ///
 /// Only this folder chooses a thread. Other code gets rows, commands and routines by awaiting them, which moves it.
@@ -27,15 +28,18 @@ internal sealed class StatementThreads(
 
     /// <summary>For work that may take long.</summary>
     public StatementThread Reach =>
-        new(frame.Call?.Thread ?? (transaction.WaitsForOwners || !call.HasSeat ? engine.WaitingThreads : null), mayStay: false,
-            call.Long());
+        new(frame.Call?.Thread ?? (transaction.WaitsForOwners || !call.HasSeat ? call.Own() : null), mayStay: false, call.Long());
 
-    public StatementThread ReachRows =>
-        new(frame.Call?.Thread ?? (transaction.WaitsForOwners || call.LacksSeat ? engine.WaitingThreads : null), mayStay: true, call);
+    public StatementThread ReachRows => new(frame.Call?.Thread ?? (RowsNeedThread ? call.Own() : null), mayStay: true, call);
+
+    StatementThread IStatementThreads.ReachRows =>
+        new(frame.Call?.Thread ?? (RowsNeedThread ? engine.Quota.Threads : null), mayStay: true, call);
+
+    private bool RowsNeedThread => transaction.WaitsForOwners || call.LacksSeat;
 
     /// <summary>Calls functions, procedures and triggers, which may block.</summary>
     public OnThread<RoutineCalls> Routines =>
-        new(new(frame.Call?.Thread ?? engine.WaitingThreads, mayStay: true), evaluation.Feature<RoutineCalls>());
+        new(new(frame.Call?.Thread ?? call.Own(), mayStay: true), evaluation.Feature<RoutineCalls>());
 
     /// <summary>A commit is long if it is large, involves other replicasets, or must first keep a portal's result.</summary>
     public StatementThread ForCommit =>
@@ -49,7 +53,7 @@ internal sealed class StatementThreads(
     /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open. SET LOCAL is brief.</summary>
     public StatementThread For(Statement command) =>
         command is TransactionStatement { Verb: TransactionVerb.CommitPrepared or TransactionVerb.RollbackPrepared }
-            ? new(engine.Options.Shards is { HasSpread: true } ? engine.WaitingThreads : null, mayStay: false)
+            ? new(engine.Options.Shards is { HasSpread: true } ? call.Own() : null, mayStay: false)
             : LongIf(command is not SetStatement { Scope: SetScope.Local });
 
     /// <summary>Any step may have to compute the remaining rows of a running portal first.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.Sql.Types;
@@ -47,7 +46,7 @@ internal sealed record PathNode(PathKind Kind, string Text = "", PathNode? Left 
     /// <summary>54001 when the stack is nearly used up.</summary>
     public static void CheckStack()
     {
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (!StackGuard.HasRoom())
         {
             throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", "The JSON path is nested too deeply.");
         }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.Sql.Types;
@@ -72,7 +71,7 @@ internal sealed class RegexPattern
 
     public static void CheckStack()
     {
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (!StackGuard.HasRoom())
         {
             throw TooComplex();
         }

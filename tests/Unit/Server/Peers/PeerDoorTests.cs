@@ -22,10 +22,14 @@ public sealed class PeerDoorTests : IAsyncLifetime
     private readonly CancellationTokenSource stopping = new();
     private WebApplication? port;
     private string address = "";
+    private volatile int mostGreetings = 100;
 
     public async ValueTask InitializeAsync()
     {
-        var door = new PeerDoor(services, "Cookie1", () => Identity("shop", Cluster), NullLogger.Instance, stopping.Token);
+        var door = new PeerDoor(services, "Cookie1", () => Identity("shop", Cluster), NullLogger.Instance, stopping.Token)
+        {
+            MostGreetings = () => mostGreetings,
+        };
         port = await ClusterDoor.OpenAsync(new IPEndPoint(IPAddress.Loopback, 0), door, NullLoggerFactory.Instance, CancellationToken.None);
         address = new Uri(port.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()).Authority;
         services.Add(".proc_echo", static (arguments, _) => new(arguments));
@@ -58,6 +62,32 @@ public sealed class PeerDoorTests : IAsyncLifetime
         Assert.False(slow.IsCompleted);
         held.SetResult();
         Assert.Equal("slow", Word(await slow));
+    }
+
+    [Fact]
+    public async Task Silent_connections_displace_each_other_but_no_proved_peer()
+    {
+        TaskCompletionSource arrived = new(), held = new();
+        services.Add(".proc_wait", async (arguments, cancel) =>
+        {
+            arrived.SetResult();
+            await held.Task.WaitAsync(cancel);
+            return arguments;
+        });
+        mostGreetings = 1;
+        await using PeerNetwork network = Network("Cookie1", "shop", Cluster);
+        Task<ReadOnlyMemory<byte>> call = network.CallAsync(address, ".proc_wait", Arguments("kept"), default).AsTask();
+        await arrived.Task;
+
+        using TcpClient first = new(), second = new();
+        await first.ConnectAsync(IPEndPoint.Parse(address));
+        await first.GetStream().ReadExactlyAsync(new byte[Iproto.GreetingSize]);
+        await second.ConnectAsync(IPEndPoint.Parse(address));
+
+        // The time limit of a greeting is ten seconds.
+        Assert.Equal(0, await first.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(8)));
+        held.SetResult();
+        Assert.Equal("kept", Word(await call));
     }
 
     [Fact]

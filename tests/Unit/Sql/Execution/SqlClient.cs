@@ -25,7 +25,8 @@ internal sealed class SqlServer : IAsyncDisposable
 
     /// <param name="version">Of the program, as other members see it; null for this one's.</param>
     public static async Task<SqlServer> StartAsync(
-        IAuditLog? audit = null, string? version = null, TimeProvider? clock = null, ILdapServer? ldap = null)
+        IAuditLog? audit = null, string? version = null, TimeProvider? clock = null, ILdapServer? ldap = null,
+        Func<SqlEngineOptions, SqlEngineOptions>? adjust = null)
     {
         var time = new QuietTime();
         Database database = await Database.OpenAsync(
@@ -33,6 +34,7 @@ internal sealed class SqlServer : IAsyncDisposable
             new StorageEnvironment(new ModelledDisk()) { Time = time, Random = new Random(1) }, CancellationToken.None);
         var options = new SqlEngineOptions { InstanceUuid = new Guid(1, 0, 0, new byte[8]), ReplicasetUuid = new Guid(2, 0, 0, new byte[8]), ClusterUuid = new Guid(3, 0, 0, new byte[8]), Audit = audit, Ldap = ldap };
         options = version is null ? options : options with { Version = version };
+        options = adjust?.Invoke(options) ?? options;
         return new SqlServer(database, await SqlEngine.OpenAsync(database, options, clock ?? TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None));
     }
 

@@ -1,0 +1,72 @@
+using Picodata.Core;
+using Picodata.Peers;
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Session;
+
+/// <summary>Statements cannot use up the threads, stacks or file descriptors of the process.</summary>
+public sealed class SystemResourceTests
+{
+    private const string Recursion = """
+        create user bob; create table t (id int primary key); insert into t values (1); grant all on t to bob;
+        create function r(n int) returns int language plpgsql as $$ begin begin begin begin begin begin begin begin
+            if n = 0 then perform from t for update; return 0; end if; return 1 + r(n - 1);
+        end; end; end; end; end; end; end; end $$
+        """;
+
+    [Fact]
+    public async Task A_statement_without_a_thread_fails_and_admin_still_works()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(adjust: options => options with { MostThreads = 1 });
+        await server.RunAsync(Recursion);
+        await using SqlClient admin = server.LogIn("admin"), first = server.LogIn("bob"), second = server.LogIn("bob");
+        await admin.RunAsync("begin; select from t for update");
+        Task<string> waiting = first.RunAsync("select r(1)");
+        await server.UntilBlockedAsync(first);
+
+        Assert.Null(await second.TryAsync("select r(1)", SqlStates.InsufficientResources));
+        Assert.Equal("(1)", await second.RunAsync("table t"));
+        Assert.Equal("(2)", await admin.RunAsync("select r(2); commit"));
+        Assert.Equal("(1)", await waiting);
+        Assert.Equal("(3)", await second.RunAsync("select r(3)"));
+    }
+
+    [Fact]
+    public async Task A_deep_stack_counts_while_it_is_used()
+    {
+        var clients = new MemoryShare("all clients", 64 << 20);
+        await using SqlServer server = await SqlServer.StartAsync(adjust: options => options with { ClientMemory = clients });
+        await server.RunAsync(Recursion);
+        await using SqlClient admin = server.Connect(), bob = server.LogIn("bob");
+        await bob.RunAsync("select r(1)");
+        long before = clients.Used;
+        await admin.RunAsync("begin; select from t for update");
+        Task<string> waiting = bob.RunAsync("select r(900)");
+        await server.UntilBlockedAsync(bob);
+        Assert.InRange(clients.Used - before, 512 << 10, 8 << 20);
+
+        await admin.RunAsync("commit");
+        Assert.Equal("(900)", await waiting);
+        await Poll.UntilAsync(() => clients.Used == before, "the stack is given back");
+
+        clients.Take(clients.Room - (256 << 10));
+        DbException refused = await Assert.ThrowsAsync<DbException>(() => bob.RunAsync("select r(900)"));
+        Assert.Equal(SqlStates.OutOfMemory, refused.SqlState);
+        Assert.Contains("less deeply", refused.Hint);
+        Assert.Equal("(2)", await bob.RunAsync("select r(2)"));
+    }
+
+    [Fact]
+    public async Task A_statement_does_not_spill_into_the_last_file_descriptors()
+    {
+        bool mayOpen = false;
+        await using SqlServer server = await SqlServer.StartAsync(adjust: options => options with { MayOpenFile = () => mayOpen });
+        await server.RunAsync("alter system set sql_statement_memory_max = 2000000");
+        await using SqlClient client = server.Connect();
+        const string sort = "select g from generate_series(1, 50000) g order by -g offset 49999";
+        Assert.Null(await client.TryAsync(sort, SqlStates.InsufficientResources));
+        mayOpen = true;
+        Assert.Equal("(1)", await client.RunAsync(sort));
+    }
+}
