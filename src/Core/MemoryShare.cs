@@ -46,7 +46,7 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     /// <summary>Told of the bytes that this share grants or expects. A share inherits it from the one above.</summary>
     public IMemoryGuard? Guard { get; init; } = above?.Guard;
 
-    /// <summary>True for the error of <see cref="RequireHeap"/>. Each attempt that gets it costs a full garbage collection.</summary>
+    /// <summary>True for the error of <see cref="RequireHeap"/>. Each attempt that gets it can cost a full garbage collection.</summary>
     public static bool IsHeapRefusal(DbException error) => error is { SqlState: SqlStates.OutOfMemory, Message: HeapRefusal };
 
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>

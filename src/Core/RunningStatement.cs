@@ -6,10 +6,21 @@ namespace Picodata.Core;
 /// </summary>
 public static class RunningStatement
 {
-    private const long SmallValue = 1 << 20;
+    private const long SmallValue = 128 << 10;
+
+    /// <summary>A transaction asks for room in the heap each time it has allocated so much. A smaller one is never refused.</summary>
+    private const long UncheckedBytes = 64 << 10;
 
     /// <summary>The callback runs on each thread that begins or stops serving a session.</summary>
-    private static readonly AsyncLocal<Ending?> current = new(static _ => StackMemory.Release());
+    private static readonly AsyncLocal<Ending?> current = new(static change =>
+    {
+        Attribute(change.PreviousValue);
+        StackMemory.Release();
+    });
+
+    /// <summary>The thread's allocated bytes at the last <see cref="Attribute"/>.</summary>
+    [ThreadStatic]
+    private static long attributed;
 
     /// <summary>The memory of the session; null when no statement is running.</summary>
     internal static MemoryShare? Share => current.Value?.Values.RunningShare;
@@ -34,6 +45,20 @@ public static class RunningStatement
 
         /// <summary>Counts the large values that the statement computes.</summary>
         public required ValueMemory Values { get; init; }
+
+        /// <summary>The bytes that the session has allocated, garbage included. Helper threads may lose an update.</summary>
+        internal long Allocated { get; set; }
+
+        /// <summary><see cref="Allocated"/> at the last check of the heap, and at the last <see cref="EndCall"/>.</summary>
+        internal long AtCheck, AtCallEnd;
+
+        /// <summary>Returns the bytes that the session has allocated since its last call has ended.</summary>
+        public long EndCall()
+        {
+            Attribute(current.Value);
+            (long bytes, AtCallEnd) = (Allocated - AtCallEnd, Allocated);
+            return bytes;
+        }
     }
 
     /// <summary>Reserves memory for a value before it is allocated, or throws 53200 (<see cref="ValueMemory"/>).</summary>
@@ -45,6 +70,30 @@ public static class RunningStatement
             ThrowIfCancelled();
             current.Value?.Values.Reserve(bytes);
         }
+    }
+
+    /// <summary>Before a stored row is decoded. Throws 53200 if it is large, and the heap is nearly exhausted.</summary>
+    public static void CheckHeapFor(long bytes)
+    {
+        if (bytes > UncheckedBytes)
+        {
+            // The bytes are not announced, because most of the row may be skipped.
+            current.Value?.Values.RequireHeap(0);
+        }
+    }
+
+    /// <summary>
+    /// Throws 53200 if the transaction has allocated much since its last check, and the heap is nearly exhausted.
+    /// A statement calls this when it begins, and before it waits with its values in hand.
+    /// </summary>
+    public static void CheckHeap() => CheckHeap(current.Value, isDue: false);
+
+    /// <summary>What the session has allocated until now no longer counts for <see cref="CheckHeap()"/>.</summary>
+    public static void EndTransaction()
+    {
+        Ending? ending = current.Value;
+        Attribute(ending);
+        ending?.AtCheck = ending.Allocated;
     }
 
     /// <summary>What is called from here on, also by continuations, works for this session.</summary>
@@ -104,13 +153,26 @@ public static class RunningStatement
     }
 
     /// <summary>True for an error that is about the whole statement. Code that ignores an expression's errors must pass it on.</summary>
-    public static bool IsInterruption(DbException error) => error.SqlState == SqlStates.QueryCanceled || MemoryShare.IsHeapRefusal(error);
+    public static bool IsInterruption(DbException error) =>
+        error is { SqlState: SqlStates.QueryCanceled } or { Hint: StackMemory.Hint } || MemoryShare.IsHeapRefusal(error);
 
-    private static void EndSliceIfOver(Ending? ending)
+    private static void EndSliceIfOver(Ending? ending) => CheckHeap(ending, isDue: ending?.Slice?.YieldIfOver() == true);
+
+    private static void CheckHeap(Ending? ending, bool isDue)
     {
-        if (ending?.Slice?.YieldIfOver() == true)
+        Attribute(ending);
+        if (ending is not null && (isDue || ending.Allocated - ending.AtCheck > UncheckedBytes))
         {
+            ending.AtCheck = ending.Allocated;
             ending.Values.RequireHeap(0);
         }
+    }
+
+    /// <summary>Adds the thread's latest allocations to those of a session.</summary>
+    private static void Attribute(Ending? ending)
+    {
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
+        ending?.Allocated += allocated - attributed;
+        attributed = allocated;
     }
 }

@@ -12,6 +12,8 @@ namespace Picodata.Core;
 /// <summary>The stack of the current thread. A depth is the complement of an address, so it grows with the stack.</summary>
 internal static unsafe partial class StackMemory
 {
+    public const string Hint = "nest calls, triggers and expressions less deeply, or raise instance.client_memory";
+
     /// <summary>Half of the room that <see cref="RuntimeHelpers.TryEnsureSufficientExecutionStack"/> confirms.</summary>
     private const int Step = 64 << 10;
 
@@ -64,7 +66,7 @@ internal static unsafe partial class StackMemory
         else if (RunningStatement.Share is { } share)
         {
             share = payer ?? share;
-            share.Take((long)(depth - paidDepth), "nest calls, triggers and expressions less deeply, or raise instance.client_memory");
+            share.Take((long)(depth - paidDepth), Hint);
             (payer, paidDepth, greatestDepth) = (share, depth, Math.Max(greatestDepth, depth));
         }
     }

@@ -9,7 +9,10 @@ namespace Picodata.Core;
 public sealed class ValueMemory(MemoryShare share)
 {
     /// <summary>The reservation grows in multiples of this, so that a growing value seldom updates the shared counters.</summary>
-    private const long Step = 1 << 20;
+    private const long Step = 128 << 10;
+
+    /// <summary>Smaller values fit in any statement's limit, and are not announced to the guard: loops reserve again and again.</summary>
+    private const long Large = 1 << 20;
 
     private readonly Lock gate = new();
     private long statementLimit, reserved;
@@ -29,14 +32,14 @@ public sealed class ValueMemory(MemoryShare share)
     public void Reserve(long bytes)
     {
         long limit = Volatile.Read(ref statementLimit);
-        if (limit > 0 && bytes > limit / 2)
+        if (limit > 0 && bytes > Math.Max(Large, limit / 2))
         {
             throw new DbException(
                 SqlStates.OutOfMemory, $"a value of {bytes} bytes is more than half of the statement's limit of {limit} bytes of memory",
                 hint: "raise sql_statement_memory_max; the value must also fit in half of instance.client_memory");
         }
 
-        RequireHeap(bytes);
+        RequireHeap(bytes > Large ? bytes : 0);
         if (bytes <= Volatile.Read(ref reserved))
         {
             return;

@@ -16,6 +16,7 @@ internal sealed class BranchStream(
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(20);
 
     private Branch? branch;
+    private BranchTraffic traffic;
     private long term;
     private DbException? problem;
 
@@ -205,7 +206,10 @@ internal sealed class BranchStream(
                 await Running.TakeBackAsync().ConfigureAwait(false);
                 return default;
             default:
-                return await DoInStatementAsync(call, body).ConfigureAwait(false) with { Savepoint = Running.WriteCount };
+                traffic.Count(call, body.Length, reign.Database.WorkMemory);
+                BranchReply reply = await DoInStatementAsync(call, body).ConfigureAwait(false);
+                traffic.Count(call, reply.Bytes.Length, reign.Database.WorkMemory);
+                return reply with { Savepoint = Running.WriteCount };
         }
     }
 
@@ -294,6 +298,7 @@ internal sealed class BranchStream(
     {
         branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts, Direct = Direct };
         term = reader.ReadInt64();
+        traffic = default;
     }
 
     private ValueTask ChangeLocks(BranchCall call, MsgPackReader reader) => call switch

@@ -18,6 +18,9 @@ public sealed partial class Database
     /// <summary>A place in the directory where statements keep rows that do not fit in their memory.</summary>
     public Files.ScratchSpace NewScratchSpace(Func<bool> mayOpen) => new(environment.Files, Options.Directory, () => UsedMemory, mayOpen);
 
+    /// <inheritdoc cref="StorageEnvironment.WorkMemory"/>
+    public Core.MemoryShare WorkMemory => Engine.WorkMemory;
+
     /// <summary>The newest committed schema.</summary>
     public DatabaseSchema Schema => Engine.Schema;
 

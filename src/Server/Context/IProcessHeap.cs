@@ -20,6 +20,9 @@ internal interface IProcessHeap
 
     /// <inheritdoc cref="MemoryReturn.CollectAll"/>
     void Collect();
+
+    /// <summary>Blocks the calling thread.</summary>
+    void Pause(long milliseconds);
 }
 
 internal sealed class RuntimeHeap : IProcessHeap
@@ -35,4 +38,6 @@ internal sealed class RuntimeHeap : IProcessHeap
     public long Milliseconds => Environment.TickCount64;
 
     public void Collect() => MemoryReturn.CollectAll();
+
+    public void Pause(long milliseconds) => Thread.Sleep((int)milliseconds);
 }

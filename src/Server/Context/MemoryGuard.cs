@@ -5,7 +5,7 @@ namespace Picodata.Server;
 /// <summary>
 /// Keeps memory that no share counts within the process's limit. It collects garbage near the limit, and refuses statements whose
 /// intermediate values would exceed it. Otherwise an allocation would fail in arbitrary code, or the kernel would kill the process.
-/// One request causes at most one collection. Thread-safe.
+/// One request causes at most one collection, and none if it has waited for one that left no room. Thread-safe.
 /// </summary>
 internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMemoryGuard
 {
@@ -14,6 +14,12 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
 
     private const long OwnObjects = 64L << 20;
 
+    /// <summary>What a statement can take before it is refused: its thread, its first stack, and its first allocations.</summary>
+    private const long StatementBytes = 128 << 10;
+
+    /// <summary>In milliseconds. The rest delays the cancels of the statements that wait for it.</summary>
+    private const long LongestRest = 100;
+
     private readonly Lock collecting = new();
     private volatile bool hasOversizedRows = budget.HasOversizedRows;
     private long announced, expectedUntil, admittedUntil, admittedUntilTime, allocatedAtCollection;
@@ -21,10 +27,18 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
     /// <summary>The smallest resident size that was seen since the last collection.</summary>
     private long lowest;
 
+    private long collections, lastDuration;
+
+    /// <summary>0 unless a request was refused since the last collection.</summary>
+    private long restsUntil;
+
     /// <summary>A collection must leave this much room. Otherwise a statement near the ceiling would cause one at each look.</summary>
     private long Margin => budget.Limit / 32;
 
     private long Ceiling => budget.Limit / 16 * 15;
+
+    /// <summary>The number of statements that could run at the same time. The guard keeps room for each to begin.</summary>
+    public Func<int> PossibleStatements { get; set; } = static () => 0;
 
     /// <summary>Follows <c>ALTER SYSTEM SET memtx_memory</c>.</summary>
     public void SetRowLimit(long bytes) => hasOversizedRows = (budget with { Rows = bytes }).HasOversizedRows;
@@ -55,6 +69,7 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
             return true;
         }
 
+        long seen = Volatile.Read(ref collections);
         lock (collecting)
         {
             long resident = heap.Resident;
@@ -63,9 +78,14 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
             {
                 // Until there is room again, every request is measured.
                 Volatile.Write(ref admittedUntil, 0);
-                Collect();
-                if (!fits && !Fits(lowest, bytes + Margin))
+                if (seen == collections || restsUntil == 0)
                 {
+                    RestAndCollect();
+                }
+
+                if (!fits && !Fits(heap.Resident, bytes + Margin))
+                {
+                    restsUntil = heap.Milliseconds + Math.Clamp(lastDuration, 1, LongestRest);
                     return false;
                 }
             }
@@ -78,10 +98,23 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
 
     private long Announce(long bytes) => Interlocked.Add(ref announced, bytes) + heap.Allocated;
 
+    /// <summary>Refused statements need time to free their memory, and the instance must not spend all its time on collections.</summary>
+    private void RestAndCollect()
+    {
+        if (restsUntil - heap.Milliseconds is > 0 and var rest)
+        {
+            heap.Pause(rest);
+        }
+
+        Collect();
+    }
+
     private void Collect()
     {
+        long begun = heap.Milliseconds;
         heap.Collect();
-        (allocatedAtCollection, lowest) = (heap.Allocated, heap.Resident);
+        (allocatedAtCollection, lowest, lastDuration, restsUntil) = (heap.Allocated, heap.Resident, heap.Milliseconds - begun, 0);
+        Interlocked.Increment(ref collections);
     }
 
     private bool HasMuchGarbage(long resident, long bytes)
@@ -105,7 +138,7 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
         }
 
         // If rows have been allowed to take the process beyond its limit, all counted work must still run.
-        return resident + bytes < Ceiling
+        return resident + bytes + (PossibleStatements() * StatementBytes) < Ceiling
             ? work < budget.Work || size + bytes < heap.Limit / 8 * 7
             : work < budget.Work && (hasOversizedRows || resident - size > budget.Limit);
     }

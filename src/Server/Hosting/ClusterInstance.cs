@@ -94,6 +94,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
             here.Reloading.Add("the certificate for other instances", tls.Renew);
         }
 
+        files.Memory.Guard.PossibleStatements = () => (Sessions.Current as Sql.SqlEngine)?.PossibleStatements ?? 0;
+
         // each part knows those before it
         member = new Membership(here, () => rows!.Report(global!.HomeLsn), () => rows!.Data?.Node.LeaseBegan());
         news = new InstanceAudit(here, member);

@@ -47,6 +47,7 @@ internal sealed class RowDecoder
             return;
         }
 
+        RunningStatement.CheckHeapFor(tuple.Length);
         var reader = new MsgPackReader(tuple);
         int count = reader.ReadArrayHead();
         int next = 0;

@@ -42,12 +42,13 @@ internal sealed class SessionCore
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share))
         {
             Thread = new CallThread(engine.Seats, engine.Quota, isAdmin: user.Id == UserCatalog.Admin),
+            DropBuffers = () => Frame!.Spare = null,
             Watch = Refusal is { } refusal ? new RoundWatch(engine.Time, refusal, () => Work!.Cancel(CancelReason.LeftToHome)) : null,
         };
         Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
-        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, Round)
+        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, Round, Share)
         {
             Channels = new SessionChannels(engine.Notifications, Share, reason => Login.Terminate?.Invoke(reason)),
         };

@@ -102,6 +102,7 @@ internal sealed class SessionParts
         core.Clock.End();
         Portals.CloseAll(true);
         Undo.GiveUp();
+        core.Transaction.ForgetSavepoints();
         core.Statements.Clear();
         core.Transaction.Channels.Close();
         core.Work.Dispose();

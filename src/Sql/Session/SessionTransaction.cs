@@ -17,13 +17,13 @@ namespace Picodata.Sql;
 /// Used by one thread at a time.
 /// </summary>
 internal sealed class SessionTransaction(
-    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, RoundTransaction? round)
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, RoundTransaction? round, MemoryShare share)
     : ICommandTransaction
 {
     private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && round is null);
     private readonly CatalogChanges changes = new();
     private readonly DurableAnswers answers = new(engine.Database, engine.Options.Shards);
-    private readonly List<Savepoint> savepoints = [];
+    private readonly SavepointStack savepoints = new(share);
 
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
@@ -85,7 +85,7 @@ internal sealed class SessionTransaction(
     public long FirstStamp { get; private set; }
 
     /// <summary>Oldest first.</summary>
-    public IReadOnlyList<Savepoint> Savepoints => savepoints;
+    public IReadOnlyList<Savepoint> Savepoints => savepoints.All;
 
     /// <summary>Name of the newest savepoint; null when there is none.</summary>
     public string? LastSavepoint => savepoints.Count > 0 ? savepoints[^1].Name : null;
@@ -321,6 +321,7 @@ internal sealed class SessionTransaction(
     /// <param name="parts">As <see cref="Savepoint.Parts"/>.</param>
     public void SetSavepoint(string name, IReadOnlyList<BlockPart> parts)
     {
+        RunningStatement.CheckHeap();
         TransactionMark? mark = (IsDirect ? Storage : Ensure())?.Mark();
         savepoints.Add(new Savepoint(name, ++Stamp, mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
         {
@@ -335,8 +336,11 @@ internal sealed class SessionTransaction(
     {
         int at = Find(name);
         block.Modes = savepoints[at].Modes;
-        savepoints.RemoveRange(at, savepoints.Count - at);
+        savepoints.Keep(at);
     }
+
+    /// <summary>Frees their memory when the session ends.</summary>
+    public void ForgetSavepoints() => savepoints.Keep(0);
 
     /// <summary>The <see cref="Stamp"/> of a savepoint; 3B001 when there is none.</summary>
     public long StampOf(string name) => savepoints[Find(name)].Stamp;
@@ -364,7 +368,7 @@ internal sealed class SessionTransaction(
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
         changes.Audited.RemoveRange(entry.AuditedChanges, changes.Audited.Count - entry.AuditedChanges);
-        savepoints.RemoveRange(at + 1, savepoints.Count - at - 1);
+        savepoints.Keep(at + 1);
         block.IsFailed = false;
         HasUserChanges = entry.HasUserChanges;
         changes.Own = null;
@@ -379,7 +383,7 @@ internal sealed class SessionTransaction(
 
     private int Find(string name)
     {
-        int at = savepoints.FindLastIndex(entry => entry.Name == name);
+        int at = savepoints.LastIndexOf(name);
         return at >= 0 ? at
             : throw block.LostBy ?? new DbException(SqlStates.InvalidSavepointSpecification, $"savepoint \"{name}\" does not exist");
     }
@@ -508,7 +512,7 @@ internal sealed class SessionTransaction(
     /// <summary>As <see cref="Fail"/>, between two statements: the client is still to be told.</summary>
     public void Lose(DbException reason)
     {
-        savepoints.Clear();
+        savepoints.Keep(0);
         Fail();
         block.KeepLoss(reason);
     }
@@ -552,10 +556,11 @@ internal sealed class SessionTransaction(
     {
         (changes.HasCheckedMembers, FirstStamp) = (false, ++Stamp);
         Identity.End(isCommitted: null);
-        savepoints.Clear();
+        savepoints.Keep(0);
         changes.Clear();
         block.Clear();
         evaluation.Types.EndTransaction();
+        RunningStatement.EndTransaction();
         Channels.RollbackTo(0);
         (isStatementOpen, WaitsForOwners) = (false, false);
     }

@@ -24,6 +24,9 @@ internal enum CancelReason
 internal sealed class SessionWork(
     SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values) : IDisposable
 {
+    /// <summary>No share counts what a session keeps between calls: characters of its last text, and bytes of a call's buffers.</summary>
+    private const int KeptText = 4096, KeptBytes = 32 << 10;
+
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>At an owner, a lock can outlive its transaction for about so long. A shorter lock_timeout is left to the home.</summary>
@@ -43,6 +46,9 @@ internal sealed class SessionWork(
 
     public required CallThread Thread { get; init; }
 
+    /// <summary>Runs after a call that may have grown the buffers which the session reuses.</summary>
+    public required Action DropBuffers { get; init; }
+
     /// <summary>True while a text is being parsed. An error then comes from the parser.</summary>
     public bool IsParsing { get; set; }
 
@@ -50,7 +56,7 @@ internal sealed class SessionWork(
 
     public bool IsWaitingForLock { get; private set; }
 
-    /// <summary>The running or the last text, for pg_stat_activity.</summary>
+    /// <summary>The running text, or the beginning of the last one, for pg_stat_activity.</summary>
     public string LastQuery { get; private set; } = "";
 
     /// <summary>Microseconds since 2000; 0 before the first statement.</summary>
@@ -206,6 +212,16 @@ internal sealed class SessionWork(
         memory.Settle();
         values.End();
         Thread.End();
+        if (ending.EndCall() > KeptBytes)
+        {
+            DropBuffers();
+        }
+
+        if (LastQuery.Length > KeptText)
+        {
+            LastQuery = LastQuery[..(char.IsLowSurrogate(LastQuery[KeptText]) ? KeptText - 1 : KeptText)];
+        }
+
         limit?.Dispose();
         limit = null;
         lock (gate)
@@ -221,6 +237,7 @@ internal sealed class SessionWork(
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     public async ValueTask WaitLockAsync(Task wait)
     {
+        RunningStatement.CheckHeap();
         TimeSpan most = timeouts.Lock;
         IsWaitingForLock = true;
         (wait.IsCompleted ? null : Watch)?.NoteWait();

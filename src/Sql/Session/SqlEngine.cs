@@ -94,6 +94,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <inheritdoc/>
     public int LoginsAtOnce => Parameters.LoginsAtOnce;
 
+    /// <summary>The statements that the open sessions could run at the same time.</summary>
+    public int PossibleStatements => Math.Min(Sessions.Count + Direct.RentedCount, Options.MostThreads);
+
     /// <summary>The value of a parameter of ALTER SYSTEM.</summary>
     public Datum Parameter(string name) => State.Config[name];
 

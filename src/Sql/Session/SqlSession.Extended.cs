@@ -152,6 +152,7 @@ public sealed partial class SqlSession
             Stamp = transaction.Stamp,
         };
         work.ThrowIfCancelWasMissed();
+        RunningStatement.CheckHeap();
         statement.Runs++;
         portals.Add(portal);
         return portal;

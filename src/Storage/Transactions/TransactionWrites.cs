@@ -312,6 +312,13 @@ public sealed unsafe partial class Transaction
 
     private ReadOnlySpan<byte> CopyOf(ReadOnlySpan<byte> tuple)
     {
+        // An idle transaction keeps the buffer, and no share counts it.
+        const int largestKept = 16 << 10;
+        if (tuple.Length > largestKept)
+        {
+            return tuple.ToArray();
+        }
+
         if (latestCopy.Length < tuple.Length)
         {
             latestCopy = new byte[Math.Max(tuple.Length, 256) * 3 / 2];

@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Picodata.Server;
 using Xunit;
 
@@ -33,6 +34,15 @@ public sealed class MemoryGuardTests
         Assert.False(guard.Admit(10 << 20));
     }
 
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(1000, false)]
+    public void Room_is_kept_for_each_session_to_begin_a_statement(int sessions, bool isAdmitted)
+    {
+        var guard = new MemoryGuard(Budget, new FakeHeap(native: 500, live: 350, garbage: 0)) { PossibleStatements = () => sessions };
+        Assert.Equal(isAdmitted, guard.Admit(10 << 20));
+    }
+
     [Fact]
     public void Expected_bytes_cause_no_collection_directly_after_that_of_a_refusal()
     {
@@ -41,6 +51,27 @@ public sealed class MemoryGuardTests
         Assert.False(guard.Admit(10 << 20));
         guard.Expect(20 << 20);
         Assert.Equal(1, heap.Collections);
+    }
+
+    [Fact]
+    public void Requests_that_arrive_after_a_refusal_share_one_collection()
+    {
+        var heap = new FakeHeap(native: 500, live: 500, garbage: 0);
+        var guard = new MemoryGuard(Budget, heap);
+        int refused = 0;
+        List<Thread> others =
+            [.. Enumerable.Range(0, 8).Select(_ => new Thread(() => Interlocked.Add(ref refused, guard.Admit(0) ? 0 : 1)))];
+        heap.Resting = () =>
+        {
+            heap.Resting = () => { };
+            others.ForEach(thread => thread.Start());
+            Poll.Until(() => others.TrueForAll(thread => thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin)));
+        };
+
+        Assert.False(guard.Admit(0));
+        Assert.False(guard.Admit(0));
+        others.ForEach(thread => thread.Join());
+        Assert.Equal((8, 2), (refused, heap.Collections));
     }
 
     private sealed class FakeHeap(long native, long live, long garbage) : IProcessHeap
@@ -57,6 +88,10 @@ public sealed class MemoryGuardTests
 
         public long Milliseconds => 0;
 
+        public Action Resting { get; set; } = () => { };
+
         public void Collect() => Collections++;
+
+        public void Pause(long milliseconds) => Resting();
     }
 }

@@ -137,6 +137,7 @@ public abstract class CopyReader
             throw new DbException(SqlStates.ProgramLimitExceeded, $"a row of COPY data is longer than {RowBytesMax} bytes");
         }
 
+        RunningStatement.RequireRoom(kept + more);
         byte[] target = buffer.Length >= kept + more && Start > 0 ? buffer : new byte[Math.Max(buffer.Length * 2, kept + more)];
         buffer.AsSpan(Start, kept).CopyTo(target);
         buffer = target;

@@ -50,6 +50,7 @@ internal static class DateTimeFunctions
     /// <summary>Waits on the statement's cancellation, in slices, so that a clock that is put forward ends it too.</summary>
     private static Datum Sleep(double seconds, EvaluationContext context)
     {
+        RunningStatement.CheckHeap();
         long until = context.Time.GetTimestamp() + (long)(Math.Clamp(seconds, 0, 1e9) * context.Time.TimestampFrequency);
         while (context.Time.GetTimestamp() is var now && now < until)
         {

@@ -34,6 +34,8 @@ public sealed class DirectSessions
     /// <summary>At the home: takes the notifications of the transactions that rented sessions commit anywhere.</summary>
     public DirectNotifications Notifications { get; }
 
+    internal int RentedCount => Volatile.Read(ref rented);
+
     /// <summary>Ends rounds from outside.</summary>
     public RoundStops Stops { get; }
 

@@ -53,7 +53,10 @@ internal sealed class OpenStatement(SessionTransaction transaction, ExecutionCon
         if (isComplete)
         {
             (isComplete, Plan) = (false, null!);
-            frame?.Spare = this;
+            if (frame is not null)
+            {
+                (context.Parameters, frame.Spare) = ([], this);
+            }
         }
     }
 

@@ -49,7 +49,11 @@ internal sealed class StatementRunner(
     public StatementThread EnterCommitAsync() => threads.ForCommit;
 
     /// <summary>Gives the commands on the thread that a statement without a plan needs.</summary>
-    public OnThread<SessionCommands> EnterAsync(Statement command, SessionCommands commands) => new(threads.For(command), commands);
+    public OnThread<SessionCommands> EnterAsync(Statement command, SessionCommands commands)
+    {
+        RunningStatement.CheckHeap();
+        return new(threads.For(command), commands);
+    }
 
     public Transaction BeginStatement() => frame.BeginStatement();
 
@@ -148,6 +152,7 @@ internal sealed class StatementRunner(
         // PostgreSQL also suspends when the limit equals the number of remaining rows.
         if (sent == maxRows && portal.State == PortalState.Running && portal.Columns is not null)
         {
+            RunningStatement.CheckHeap();
             portal.Affected += portal.Tag == "SELECT " ? sent : 0;
             output.PortalSuspended();
             return;
@@ -313,6 +318,7 @@ internal sealed class StatementRunner(
     private async ValueTask<OpenStatement> RunWritesAsync(PlannedStatement planned, Datum[] parameters, OpenStatement open)
     {
         StackGuard.Check();
+        RunningStatement.CheckHeap();
         if (planned.Plan is null)
         {
             await threads.Reach;
@@ -362,6 +368,7 @@ internal sealed class StatementRunner(
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
+                RunningStatement.CheckHeap();
                 await Checks.CheckWritesAsync(planned, context).ConfigureAwait(false);
                 await triggers.FireAfterAsync(plan, context).ConfigureAwait(false);
                 if (plan.ClusterTable is not { } table || await clusterRows.PassOnAsync(table, outcome).ConfigureAwait(false))
@@ -585,6 +592,7 @@ internal sealed class StatementRunner(
 
     private async ValueTask SendAsync(ICommandOutput output)
     {
+        RunningStatement.CheckHeap();
         await transaction.WaitShownAsync(work.Token).ConfigureAwait(false);
         await output.FlushAsync(work.Token).ConfigureAwait(false);
         work.Thread.Flushed();
@@ -592,6 +600,7 @@ internal sealed class StatementRunner(
 
     private async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(ICommandOutput output)
     {
+        RunningStatement.CheckHeap();
         ReadOnlyMemory<byte> piece = await output.ReadCopyDataAsync(work.Token).ConfigureAwait(false);
         await threads.Reach;
         return piece;

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.Session;
 
-/// <summary>Statements cannot use up the threads, stacks or file descriptors of the process.</summary>
+/// <summary>Statements cannot use up the threads, stacks, heap or file descriptors of the process.</summary>
 public sealed class SystemResourceTests
 {
     private const string Recursion = """
@@ -57,6 +57,52 @@ public sealed class SystemResourceTests
         Assert.Equal("(2)", await bob.RunAsync("select r(2)"));
     }
 
+    [Theory]
+    [InlineData("release first")]
+    [InlineData("rollback to first")]
+    [InlineData("commit")]
+    [InlineData("rollback")]
+    [InlineData(null)]
+    public async Task Savepoints_count_until_they_end(string? end)
+    {
+        var clients = new MemoryShare("all clients", 64 << 20);
+        await using SqlServer server = await SqlServer.StartAsync(adjust: options => options with { ClientMemory = clients });
+        await using SqlClient client = server.LogIn("admin");
+        await client.RunAsync($"begin; savepoint first; {string.Concat(Enumerable.Repeat("savepoint a;", 1000))}");
+        Assert.InRange(clients.Used, 150_000, 300_000);
+        await (end is null ? client.DisposeAsync().AsTask() : client.RunAsync(end));
+        Assert.Equal(0, clients.Used);
+    }
+
+    [Fact]
+    public async Task With_a_full_heap_only_small_transactions_run()
+    {
+        var guard = new SwitchedGuard();
+        await using SqlServer server =
+            await SqlServer.StartAsync(adjust: options => options with { ClientMemory = new("all clients", 64 << 20) { Guard = guard } });
+        await using SqlClient client = server.LogIn("admin");
+        await client.RunAsync("create table t (id int primary key)");
+        await client.RunAsync("insert into t values (0)");
+        await client.RunAsync("insert into t values (1)");
+        guard.HasRoom = false;
+        for (int id = 2; id < 500; id++)
+        {
+            await client.RunAsync($"insert into t values ({id})");
+        }
+
+        Assert.Null(await client.TryAsync("select length(repeat('x', 100000))", SqlStates.OutOfMemory));
+        await client.RunAsync("begin");
+        await Assert.ThrowsAsync<DbException>(async () =>
+        {
+            for (int id = 500; id < 3000; id++)
+            {
+                await client.RunAsync($"insert into t values ({id})");
+            }
+        });
+        await client.RunAsync("rollback");
+        Assert.Equal("(500)", await server.RunAsync("select count(*) from t"));
+    }
+
     [Fact]
     public async Task A_statement_does_not_spill_into_the_last_file_descriptors()
     {
@@ -68,5 +114,16 @@ public sealed class SystemResourceTests
         Assert.Null(await client.TryAsync(sort, SqlStates.InsufficientResources));
         mayOpen = true;
         Assert.Equal("(1)", await client.RunAsync(sort));
+    }
+
+    private sealed class SwitchedGuard : IMemoryGuard
+    {
+        public bool HasRoom { get; set; } = true;
+
+        public void Expect(long bytes)
+        {
+        }
+
+        public bool Admit(long bytes) => HasRoom;
     }
 }
