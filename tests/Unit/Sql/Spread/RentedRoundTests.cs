@@ -32,6 +32,8 @@ public sealed class RentedRoundTests : IAsyncLifetime
             await places.Coordinator.MoveAsync(table, [.. Enumerable.Range(1, 3000)], "owner1", default);
         }
 
+        // The owner commits its part of a move later.
+        await Poll.UntilAsync(() => places.Owners["owner1"].PreparedTransactions().Count == 0, "the moves end");
         await places.CopyGlobalAsync("owner1");
     }
 
@@ -73,6 +75,8 @@ public sealed class RentedRoundTests : IAsyncLifetime
     [InlineData("do $$ begin insert into t values (2, 0); exception when unique_violation then null; end $$")]
     public async Task A_duplicate_is_not_reported_or_ignored_before_its_row_is_durable(string sql)
     {
+        // Nothing of the set-up is left to be written after this, so the fault hits the first insert below.
+        Assert.NotNull((await RunAsync("insert into t values (3, 0)", new OpenTicket())).Answer);
         var writing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var fails = new ManualResetEventSlim();
         places.OwnerDisks["owner1"].Faults = operation =>
