@@ -179,7 +179,7 @@ internal sealed class SessionWork(
         }
 
         memory.Limit = engine.Parameters.StatementMemoryLimit;
-        values.Begin(memory.Limit);
+        ending.Values.Begin(memory.Limit);
         TimeSpan most = StatementLimit;
         if (most > TimeSpan.Zero)
         {
@@ -205,12 +205,12 @@ internal sealed class SessionWork(
     }
 
     /// <summary>One statement of a script has ended, and the call continues.</summary>
-    public void EndStatement() => values.Release();
+    public void EndStatement() => ending.Values.Release();
 
     public void End()
     {
         memory.Settle();
-        values.End();
+        ending.Values.End();
         Thread.End();
         if (ending.EndCall() > KeptBytes)
         {

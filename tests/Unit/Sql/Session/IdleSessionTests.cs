@@ -12,7 +12,9 @@ public sealed class IdleSessionTests
 
     /// <summary>These belong to all sessions, or a share counts them.</summary>
     private static readonly string[] Shared =
-        ["SqlEngine", "Database", "Engine", "CatalogState", "CatalogSnapshot", "CachedPlan", "SqlStripe", "StatementTotals", "ModelledDisk"];
+    [
+        "SqlEngine", "Database", "Engine", "CatalogState", "CatalogSnapshot", "CachedPlan", "SqlStripe", "StatementTotals", "ModelledDisk",
+    ];
 
     private static readonly string Large = new('x', 100_000), Many = string.Join(',', Enumerable.Range(2, 10_000));
 

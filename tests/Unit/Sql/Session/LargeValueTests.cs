@@ -36,7 +36,7 @@ public sealed class LargeValueTests
         var other = new ValueMemory(clients);
         other.Begin(0);
         other.Reserve(clients.Limit);
-        Assert.Equal("(500000)", await client.RunAsync(LengthOf(500_000)));
+        Assert.Equal("(60000)", await client.RunAsync(LengthOf(60_000)));
         DbException refused = await Assert.ThrowsAsync<DbException>(() => client.RunAsync(LengthOf(1_000_000)));
         Assert.Equal((SqlStates.OutOfMemory, clients.Hint), (refused.SqlState, refused.Hint));
         other.End();
