@@ -125,20 +125,24 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     public async ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop = default)
     {
         Scan running = scans[scan];
-        if (running.Computing is not null)
-            await PoolThread.Anew; // the next row may be a matter of minutes: who called has to say meanwhile that it goes on
-        given.Clear();
-        bool hasMore = true;
-        int mostRows = running.Cursor is HeldCursor ? 1 : PageRows;
+        bool hasMore;
         await using (stop.UnsafeRegister(static scan => ((Scan)scan!).Computing?.Cancel(), running).ConfigureAwait(false))
-        {
-            for (int looked = 0; looked < mostRows && given.Length < PageLength && (hasMore = running.Cursor.MoveNext()); looked++)
-                running.Give(given);
-        }
+            hasMore = running.Computing is null ? FillPage(running) : await Fragments!.ComputeAsync(() => FillPage(running)).ConfigureAwait(false);
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         if (!hasMore)
             await EndScanAsync(scan).ConfigureAwait(false);
         return new BranchRows(given.WrittenMemory, hasMore ? scan : 0);
+    }
+
+    /// <summary>False when the scan has ended.</summary>
+    private bool FillPage(Scan running)
+    {
+        given.Clear();
+        bool hasMore = true;
+        int mostRows = running.Cursor is HeldCursor ? 1 : PageRows;
+        for (int looked = 0; looked < mostRows && given.Length < PageLength && (hasMore = running.Cursor.MoveNext()); looked++)
+            running.Give(given);
+        return hasMore;
     }
 
     public ValueTask EndScanAsync(int scan)

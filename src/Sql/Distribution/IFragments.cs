@@ -10,4 +10,7 @@ public interface IFragments
     /// </summary>
     /// <param name="fragment">As the home's engine has made it (<see cref="IShardedTransaction.Run"/>).</param>
     IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel);
+
+    /// <summary>Reads from such a cursor on another thread, because the caller must send heartbeats meanwhile. Can throw 53000.</summary>
+    ValueTask<bool> ComputeAsync(Func<bool> read) => new(Task.Run(read));
 }

@@ -177,6 +177,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) =>
         Fragments.Open(transaction, fragment, NewSlice(), cancel);
 
+    /// <inheritdoc/>
+    public ValueTask<bool> ComputeAsync(Func<bool> read) => new CallThread(Seats, Quota, isAdmin: false).RunAsync(read);
+
     // ---- catalog
 
     /// <inheritdoc cref="CommittedCatalog.State"/>

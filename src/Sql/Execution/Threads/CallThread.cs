@@ -48,6 +48,21 @@ internal sealed class CallThread(PoolSeats seats, ThreadQuota quota, bool isAdmi
         return quota.Threads;
     }
 
+    /// <summary>Runs work that belongs to no session as one whole call. It always leaves the caller's thread.</summary>
+    public async ValueTask<T> RunAsync<T>(Func<T> work)
+    {
+        try
+        {
+            await PoolThread.Anew;
+            await new StatementThread(HasSeat ? null : Own(), mayStay: true);
+            return work();
+        }
+        finally
+        {
+            End();
+        }
+    }
+
     /// <summary>From here on the call may take long.</summary>
     public CallThread Long()
     {

@@ -33,6 +33,30 @@ public sealed class SystemResourceTests
     }
 
     [Fact]
+    public async Task Fragments_leave_threads_of_the_pool_for_heartbeats()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        using var running = new CountdownEvent(40);
+        bool IsOnPool()
+        {
+            running.Signal();
+            running.Wait();
+            return Thread.CurrentThread.IsThreadPoolThread;
+        }
+
+        var engine = (Picodata.Sql.SqlEngine)server.Engine;
+
+        // Statements have taken all seats but one.
+        while (engine.Seats.TryTake())
+        {
+        }
+
+        engine.Seats.Leave();
+        Picodata.Sql.IFragments fragments = engine;
+        Assert.Single(await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => fragments.ComputeAsync(IsOnPool).AsTask())), true);
+    }
+
+    [Fact]
     public async Task A_deep_stack_counts_while_it_is_used()
     {
         var clients = new MemoryShare("all clients", 64 << 20);

@@ -12,6 +12,8 @@ internal sealed class WatchedFragments(IFragments inner, Action<int> count) : IF
         return rows is HeldCursor ? rows : new Watched(rows, count);
     }
 
+    public ValueTask<bool> ComputeAsync(Func<bool> read) => inner.ComputeAsync(read);
+
     private sealed class Watched(IndexCursor rows, Action<int> count) : IndexCursor
     {
         public override ReadOnlySpan<byte> Current => rows.Current;
