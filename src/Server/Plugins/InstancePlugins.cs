@@ -89,7 +89,8 @@ internal sealed class InstancePlugins : IPluginInstance
         try
         {
             var transport = new GuardedTransport(new PolledTransport(), DescriptorReserve.ForClients, here.Log);
-            IConnectionListener socket = transport.BindAsync(PolledTransport.At(ListenAddress.Of(host, port))).AsTask().Result;
+            IConnectionListener socket =
+                transport.BindAsync(PolledTransport.At(ListenAddress.Of(host, port))).AsTask().GetAwaiter().GetResult();
             return new BoundPort(socket, listener.Tls is { } tls ? (connection, cancel) => EncryptAsync(tls, connection, cancel) : null);
         }
         catch (Exception taken) when (taken is AddressInUseException or SocketException or ConfigException)
