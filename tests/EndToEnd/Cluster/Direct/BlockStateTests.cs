@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Savepoints and SET LOCAL stay with a direct block, also when the home takes it over (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class BlockStateTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

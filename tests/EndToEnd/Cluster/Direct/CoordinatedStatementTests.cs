@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>An owner coordinates statements with rows at other owners (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class CoordinatedStatementTests(DirectCluster cluster)
 {
     /// <summary>The rows of {a}, {b}, {x} and {y} exist, and those of {c} and {z} do not. i2 has the first three letters.</summary>

@@ -8,6 +8,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>A batch or a script runs at an owner as a whole, or is repeated at the home as a whole (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class DirectBatchTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>An owner checks the parents of new rows that are in their bucket, and no orphan comes of that (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class DirectForeignKeyTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Direct statements draw from sequences, and their session knows of it.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class DirectSequenceTests(DirectCluster cluster)
 {
     private const string ByK = "k bigint, PRIMARY KEY (k, id)) DISTRIBUTED BY (k)";

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Triggers and stored functions run at the owner as long as they need nothing else, and have each effect once.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class DirectTriggerTests(DirectCluster cluster)
 {
     /// <summary>More than an instance leaves out behind a statement that its owner has given back.</summary>

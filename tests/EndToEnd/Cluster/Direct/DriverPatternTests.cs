@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Blocks with portals, Flush messages and SET stay direct, and get the bytes that they get at the home.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class DriverPatternTests(DirectCluster cluster)
 {
     private static readonly byte[] Begin = Query("BEGIN"), Commit = Query("COMMIT"), ToHome = Query("SELECT FROM pg_am LIMIT 0");

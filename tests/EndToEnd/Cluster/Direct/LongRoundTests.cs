@@ -10,6 +10,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// </summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class LongRoundTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

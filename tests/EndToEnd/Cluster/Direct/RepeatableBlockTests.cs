@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>A REPEATABLE READ block runs at the owners, and takes its snapshot along to the home (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class RepeatableBlockTests(DirectCluster cluster)
 {
     private const string Begin = "BEGIN ISOLATION LEVEL REPEATABLE READ";

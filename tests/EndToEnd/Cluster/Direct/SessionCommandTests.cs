@@ -8,6 +8,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>What pools and frameworks send around each request changes the session without the home (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "3")]
 public sealed class SessionCommandTests(DirectCluster cluster)
 {
     private static readonly string[] Statements =
