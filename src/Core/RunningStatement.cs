@@ -86,7 +86,10 @@ public static class RunningStatement
     /// Throws 53200 if the transaction has allocated much since its last check, and the heap is nearly exhausted.
     /// A statement calls this when it begins, and before it waits with its values in hand.
     /// </summary>
-    public static void CheckHeap() => CheckHeap(current.Value, isDue: false);
+    public static void CheckHeap() => CheckHeap(current.Value, isDue: false, from: 0);
+
+    /// <summary>As <see cref="CheckHeap()"/>, but counts only this call. For steps that the ROLLBACK of a large block passes too.</summary>
+    public static void CheckHeapOfCall() => CheckHeap(current.Value, isDue: false, current.Value?.AtCallEnd ?? 0);
 
     /// <summary>What the session has allocated until now no longer counts for <see cref="CheckHeap()"/>.</summary>
     public static void EndTransaction()
@@ -156,12 +159,14 @@ public static class RunningStatement
     public static bool IsInterruption(DbException error) =>
         error is { SqlState: SqlStates.QueryCanceled } or { Hint: StackMemory.Hint } || MemoryShare.IsHeapRefusal(error);
 
-    private static void EndSliceIfOver(Ending? ending) => CheckHeap(ending, isDue: ending?.Slice?.YieldIfOver() == true);
+    private static void EndSliceIfOver(Ending? ending) =>
+        CheckHeap(ending, isDue: ending?.Slice?.YieldIfOver() == true, ending?.AtCallEnd ?? 0);
 
-    private static void CheckHeap(Ending? ending, bool isDue)
+    /// <param name="from">Allocations before this value of <see cref="Ending.Allocated"/> do not count.</param>
+    private static void CheckHeap(Ending? ending, bool isDue, long from)
     {
         Attribute(ending);
-        if (ending is not null && (isDue || ending.Allocated - ending.AtCheck > UncheckedBytes))
+        if (ending is not null && (isDue || ending.Allocated - Math.Max(from, ending.AtCheck) > UncheckedBytes))
         {
             ending.AtCheck = ending.Allocated;
             ending.Values.RequireHeap(0);

@@ -152,7 +152,7 @@ public sealed partial class SqlSession
             Stamp = transaction.Stamp,
         };
         work.ThrowIfCancelWasMissed();
-        RunningStatement.CheckHeap();
+        RunningStatement.CheckHeapOfCall();
         statement.Runs++;
         portals.Add(portal);
         return portal;

@@ -128,6 +128,21 @@ public sealed class SystemResourceTests
     }
 
     [Fact]
+    public async Task A_large_block_can_roll_back_while_the_heap_is_full()
+    {
+        var guard = new SwitchedGuard();
+        await using SqlServer server =
+            await SqlServer.StartAsync(adjust: options => options with { ClientMemory = new("all clients", 64 << 20) { Guard = guard } });
+        await using SqlClient client = server.LogIn("admin");
+        await client.RunAsync("begin");
+        await client.RunAsync("rollback");
+        await client.RunAsync("begin; select length(repeat('x', g)) from generate_series(100000, 100000) g");
+        guard.HasRoom = false;
+        await client.RunAsync("rollback");
+        Assert.Equal("ROLLBACK", client.Tag);
+    }
+
+    [Fact]
     public async Task A_statement_does_not_spill_into_the_last_file_descriptors()
     {
         bool mayOpen = false;
