@@ -8,19 +8,15 @@ public static class RunningStatement
 {
     private const long SmallValue = 128 << 10;
 
-    /// <summary>A transaction asks for room in the heap each time it has allocated so much. A smaller one is never refused.</summary>
-    private const long UncheckedBytes = 64 << 10;
-
     /// <summary>The callback runs on each thread that begins or stops serving a session.</summary>
     private static readonly AsyncLocal<Ending?> current = new(static change =>
     {
-        Attribute(change.PreviousValue);
+        SessionAllocations.Charge(change.PreviousValue?.Allocations);
         StackMemory.Release();
     });
 
-    /// <summary>The thread's allocated bytes at the last <see cref="Attribute"/>.</summary>
-    [ThreadStatic]
-    private static long attributed;
+    /// <summary>For code that must not throw.</summary>
+    public static bool IsCancelled => current.Value is { IsWanted: true };
 
     /// <summary>The memory of the session; null when no statement is running.</summary>
     internal static MemoryShare? Share => current.Value?.Values.RunningShare;
@@ -46,18 +42,13 @@ public static class RunningStatement
         /// <summary>Counts the large values that the statement computes.</summary>
         public required ValueMemory Values { get; init; }
 
-        /// <summary>The bytes that the session has allocated, garbage included. Helper threads may lose an update.</summary>
-        internal long Allocated { get; set; }
-
-        /// <summary><see cref="Allocated"/> at the last check of the heap, and at the last <see cref="EndCall"/>.</summary>
-        internal long AtCheck, AtCallEnd;
+        internal SessionAllocations Allocations { get; } = new();
 
         /// <summary>Returns the bytes that the session has allocated since its last call has ended.</summary>
         public long EndCall()
         {
-            Attribute(current.Value);
-            (long bytes, AtCallEnd) = (Allocated - AtCallEnd, Allocated);
-            return bytes;
+            Charged(current.Value);
+            return Allocations.EndCall();
         }
     }
 
@@ -75,7 +66,7 @@ public static class RunningStatement
     /// <summary>Before a stored row is decoded. Throws 53200 if it is large, and the heap is nearly exhausted.</summary>
     public static void CheckHeapFor(long bytes)
     {
-        if (bytes > UncheckedBytes)
+        if (bytes > SessionAllocations.UncheckedBytes)
         {
             // The bytes are not announced, because most of the row may be skipped.
             current.Value?.Values.RequireHeap(0);
@@ -86,18 +77,25 @@ public static class RunningStatement
     /// Throws 53200 if the transaction has allocated much since its last check, and the heap is nearly exhausted.
     /// A statement calls this when it begins, and before it waits with its values in hand.
     /// </summary>
-    public static void CheckHeap() => CheckHeap(current.Value, isDue: false, from: 0);
+    public static void CheckHeap()
+    {
+        if (Charged(current.Value) is { Allocations.IsDue: true } ending)
+        {
+            RequireHeap(ending);
+        }
+    }
 
     /// <summary>As <see cref="CheckHeap()"/>, but counts only this call. For steps that the ROLLBACK of a large block passes too.</summary>
-    public static void CheckHeapOfCall() => CheckHeap(current.Value, isDue: false, current.Value?.AtCallEnd ?? 0);
+    public static void CheckHeapOfCall()
+    {
+        if (Charged(current.Value) is { Allocations.IsDueInCall: true } ending)
+        {
+            RequireHeap(ending);
+        }
+    }
 
     /// <summary>What the session has allocated until now no longer counts for <see cref="CheckHeap()"/>.</summary>
-    public static void EndTransaction()
-    {
-        Ending? ending = current.Value;
-        Attribute(ending);
-        ending?.AtCheck = ending.Allocated;
-    }
+    public static void EndTransaction() => Charged(current.Value)?.Allocations.Restart();
 
     /// <summary>What is called from here on, also by continuations, works for this session.</summary>
     public static void Serve(Ending ending)
@@ -159,25 +157,23 @@ public static class RunningStatement
     public static bool IsInterruption(DbException error) =>
         error is { SqlState: SqlStates.QueryCanceled } or { Hint: StackMemory.Hint } || MemoryShare.IsHeapRefusal(error);
 
-    private static void EndSliceIfOver(Ending? ending) =>
-        CheckHeap(ending, isDue: ending?.Slice?.YieldIfOver() == true, ending?.AtCallEnd ?? 0);
-
-    /// <param name="from">Allocations before this value of <see cref="Ending.Allocated"/> do not count.</param>
-    private static void CheckHeap(Ending? ending, bool isDue, long from)
+    private static void EndSliceIfOver(Ending? ending)
     {
-        Attribute(ending);
-        if (ending is not null && (isDue || ending.Allocated - Math.Max(from, ending.AtCheck) > UncheckedBytes))
+        if (Charged(ending) is { } served && (served.Slice?.YieldIfOver() == true || served.Allocations.IsDueInCall))
         {
-            ending.AtCheck = ending.Allocated;
-            ending.Values.RequireHeap(0);
+            RequireHeap(served);
         }
     }
 
-    /// <summary>Adds the thread's latest allocations to those of a session.</summary>
-    private static void Attribute(Ending? ending)
+    private static void RequireHeap(Ending ending)
     {
-        long allocated = GC.GetAllocatedBytesForCurrentThread();
-        ending?.Allocated += allocated - attributed;
-        attributed = allocated;
+        ending.Allocations.Restart();
+        ending.Values.RequireHeap(0);
+    }
+
+    private static Ending? Charged(Ending? ending)
+    {
+        SessionAllocations.Charge(ending?.Allocations);
+        return ending;
     }
 }

@@ -5,7 +5,8 @@ namespace Picodata.Server;
 /// <summary>
 /// Keeps memory that no share counts within the process's limit. It collects garbage near the limit, and refuses statements whose
 /// intermediate values would exceed it. Otherwise an allocation would fail in arbitrary code, or the kernel would kill the process.
-/// One request causes at most one collection, and none if it has waited for one that left no room. Thread-safe.
+/// Requests that wait together share one collection. If it leaves no room, half of them are refused, and the others try again with the
+/// memory that these free. Thread-safe.
 /// </summary>
 internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMemoryGuard
 {
@@ -20,6 +21,9 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
     /// <summary>In milliseconds. The rest delays the cancels of the statements that wait for it.</summary>
     private const long LongestRest = 100;
 
+    /// <summary>Limits a request's wait. The last attempt is left to a sixteenth of a burst.</summary>
+    private const int MostAttempts = 5;
+
     private readonly Lock collecting = new();
     private volatile bool hasOversizedRows = budget.HasOversizedRows;
     private long announced, expectedUntil, admittedUntil, admittedUntilTime, allocatedAtCollection;
@@ -31,6 +35,9 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
 
     /// <summary>0 unless a request was refused since the last collection.</summary>
     private long restsUntil;
+
+    /// <summary>The previous request since the last collection was refused, so the next one may wait for its memory.</summary>
+    private bool maySpare;
 
     /// <summary>A collection must leave this much room. Otherwise a statement near the ceiling would cause one at each look.</summary>
     private long Margin => budget.Limit / 32;
@@ -69,31 +76,54 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
             return true;
         }
 
-        long seen = Volatile.Read(ref collections);
-        lock (collecting)
+        for (int attempt = 1; ; attempt++)
         {
-            long resident = heap.Resident;
-            bool fits = Fits(resident, bytes);
-            if (!fits || HasMuchGarbage(resident, bytes))
+            long seen = Volatile.Read(ref collections), rest;
+            lock (collecting)
             {
-                // Until there is room again, every request is measured.
-                Volatile.Write(ref admittedUntil, 0);
-                if (seen == collections || restsUntil == 0)
+                if (MakeRoom(bytes, hasWaited: seen != collections))
                 {
-                    RestAndCollect();
+                    Volatile.Write(ref admittedUntil, progress + LookBytes);
+                    Volatile.Write(ref admittedUntilTime, heap.Milliseconds + LookMilliseconds);
+                    return true;
                 }
 
-                if (!fits && !Fits(heap.Resident, bytes + Margin))
+                rest = Math.Clamp(lastDuration, 1, LongestRest);
+                restsUntil = heap.Milliseconds + rest;
+                bool isSpared = maySpare && attempt < MostAttempts && !RunningStatement.IsCancelled;
+                maySpare = !isSpared;
+                if (!isSpared)
                 {
-                    restsUntil = heap.Milliseconds + Math.Clamp(lastDuration, 1, LongestRest);
                     return false;
                 }
             }
 
-            Volatile.Write(ref admittedUntil, progress + LookBytes);
-            Volatile.Write(ref admittedUntilTime, heap.Milliseconds + LookMilliseconds);
+            heap.Pause(rest);
+            if (RunningStatement.IsCancelled)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <param name="hasWaited">A collection has ended while the request waited for the lock.</param>
+    private bool MakeRoom(long bytes, bool hasWaited)
+    {
+        long resident = heap.Resident;
+        bool fits = Fits(resident, bytes);
+        if (fits && !HasMuchGarbage(resident, bytes))
+        {
             return true;
         }
+
+        // Until there is room again, every request is measured.
+        Volatile.Write(ref admittedUntil, 0);
+        if (!hasWaited || restsUntil == 0)
+        {
+            RestAndCollect();
+        }
+
+        return fits || Fits(heap.Resident, bytes + Margin);
     }
 
     private long Announce(long bytes) => Interlocked.Add(ref announced, bytes) + heap.Allocated;
@@ -114,6 +144,7 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
         long begun = heap.Milliseconds;
         heap.Collect();
         (allocatedAtCollection, lowest, lastDuration, restsUntil) = (heap.Allocated, heap.Resident, heap.Milliseconds - begun, 0);
+        maySpare = false;
         Interlocked.Increment(ref collections);
     }
 

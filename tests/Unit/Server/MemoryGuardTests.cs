@@ -54,24 +54,32 @@ public sealed class MemoryGuardTests
     }
 
     [Fact]
-    public void Requests_that_arrive_after_a_refusal_share_one_collection()
+    public void Half_of_a_burst_is_refused_after_one_collection_and_the_rest_gets_its_memory()
     {
         var heap = new FakeHeap(native: 500, live: 500, garbage: 0);
         var guard = new MemoryGuard(Budget, heap);
-        int refused = 0;
+        using var freed = new ManualResetEventSlim();
+        (int refused, int spared) = (0, 0);
         List<Thread> others =
             [.. Enumerable.Range(0, 8).Select(_ => new Thread(() => Interlocked.Add(ref refused, guard.Admit(0) ? 0 : 1)))];
         heap.Resting = () =>
         {
-            heap.Resting = () => { };
+            heap.Resting = () =>
+            {
+                Interlocked.Increment(ref spared);
+                freed.Wait();
+            };
             others.ForEach(thread => thread.Start());
             Poll.Until(() => others.TrueForAll(thread => thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin)));
         };
 
         Assert.False(guard.Admit(0));
         Assert.False(guard.Admit(0));
+        Poll.Until(() => Volatile.Read(ref refused) + Volatile.Read(ref spared) == 8);
+        heap.Free(400);
+        freed.Set();
         others.ForEach(thread => thread.Join());
-        Assert.Equal((8, 2), (refused, heap.Collections));
+        Assert.Equal((4, 2), (refused, heap.Collections));
     }
 
     private sealed class FakeHeap(long native, long live, long garbage) : IProcessHeap
@@ -89,6 +97,8 @@ public sealed class MemoryGuardTests
         public long Milliseconds => 0;
 
         public Action Resting { get; set; } = () => { };
+
+        public void Free(long mebibytes) => (live, garbage) = (live - mebibytes, garbage + mebibytes);
 
         public void Collect() => Collections++;
 
