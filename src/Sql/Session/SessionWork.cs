@@ -207,7 +207,8 @@ internal sealed class SessionWork(
     /// <summary>One statement of a script has ended, and the call continues.</summary>
     public void EndStatement() => ending.Values.Release();
 
-    public void End()
+    /// <param name="keepsText">The next Sync runs deferred triggers, whose audit events need the whole statement.</param>
+    public void End(bool keepsText = false)
     {
         memory.Settle();
         ending.Values.End();
@@ -217,7 +218,7 @@ internal sealed class SessionWork(
             DropBuffers();
         }
 
-        if (LastQuery.Length > KeptText)
+        if (!keepsText && LastQuery.Length > KeptText)
         {
             LastQuery = LastQuery[..(char.IsLowSurrogate(LastQuery[KeptText]) ? KeptText - 1 : KeptText)];
         }

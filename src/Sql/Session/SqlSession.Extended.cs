@@ -186,7 +186,7 @@ public sealed partial class SqlSession
         }
         finally
         {
-            work.End();
+            work.End(keepsText: HasWorkAtSync);
             clock.Pause();
         }
     }
@@ -255,11 +255,13 @@ public sealed partial class SqlSession
         portals.Attach(portal, await runner.StartAsync(planned, portal.Parameters));
     }
 
+    private bool HasWorkAtSync => !transaction.InBlock && control.HasDeferredWork;
+
     /// <inheritdoc/>
     public async ValueTask SyncAsync(ISessionOutput output, CancellationToken cancel)
     {
         // Deferred triggers and checks are a statement's work: they can be cancelled, and have its limits.
-        bool hasWork = !transaction.InBlock && control.HasDeferredWork;
+        bool hasWork = HasWorkAtSync;
         if (hasWork)
         {
             work.Begin(null);

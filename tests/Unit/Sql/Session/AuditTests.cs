@@ -160,6 +160,27 @@ public sealed class AuditTests : IAuditLog
         Assert.Equal([$"medium cancel_statement admin {fields}", $"medium terminate_session admin {fields}"], Take());
     }
 
+    [Fact]
+    public async Task The_write_of_a_deferred_trigger_is_audited_with_its_whole_statement()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(this);
+        await server.RunAsync(
+            """
+            create user ann; create table t (id int primary key); grant all on t to ann;
+            create function f() returns trigger language plpgsql as $$ begin delete from t; return null; end $$;
+            create constraint trigger late after insert on t initially deferred for each row execute function f();
+            audit policy dml_default by ann
+            """);
+        ISqlSession session = server.Engine.OpenSession(new SessionOptions("ann", "postgres", IsAdminSocket: true));
+        await using var client = new SqlClient(session);
+        string sql = $"insert into t /* {new string('x', 5000)} */ values (1)";
+        await session.ParseAsync("", sql, [], default);
+        await session.ExecuteAsync(await session.BindAsync("", "", [], [], default), 0, client, default);
+        Take();
+        await session.SyncAsync(client, default);
+        Assert.Contains(sql, Assert.Single(Take()));
+    }
+
     void IAuditLog.Tell(AuditEvent what) =>
         told.Add($"{what.Severity.ToString().ToLowerInvariant()} {what.Title} {what.Initiator} {string.Join(' ', what.Fields.Select(field => $"{field.Name}={field.Value}"))}");
 
