@@ -37,11 +37,11 @@ internal sealed class CallThread(PoolSeats seats, ThreadQuota quota, bool isAdmi
     public bool MustLeave => isLong && ownThread != Environment.CurrentManagedThreadId;
 
     /// <summary>The threads that may block. The first use in a call can throw 53000 (<see cref="ThreadQuota"/>).</summary>
-    public WaitingThreads Own()
+    public WaitingThreads Own(bool endsTransaction = false)
     {
         if (!hasQuota)
         {
-            quota.Take(isAdmin);
+            quota.Take(isAdmin, endsTransaction);
             hasQuota = true;
         }
 
@@ -53,8 +53,13 @@ internal sealed class CallThread(PoolSeats seats, ThreadQuota quota, bool isAdmi
     {
         try
         {
-            await PoolThread.Anew;
-            await new StatementThread(HasSeat ? null : Own(), mayStay: true);
+            WaitingThreads? own = HasSeat ? null : Own();
+            if (own is not { IsCurrent: false })
+            {
+                await PoolThread.Anew;
+            }
+
+            await new StatementThread(own, mayStay: true);
             return work();
         }
         finally

@@ -11,14 +11,17 @@ internal sealed class ThreadQuota(int most)
     /// <summary>For admin, who must be able to end the other statements.</summary>
     private const int Spare = 16;
 
+    /// <summary>The end of any user's transaction may take some of the spare threads, because the others may wait for its locks.</summary>
+    private const int SpareForEnds = Spare / 2;
+
     private int taken;
 
     public WaitingThreads Threads { get; } = new("statement", most + Spare);
 
     /// <summary>Throws 53000 at the limit.</summary>
-    public void Take(bool isAdmin)
+    public void Take(bool isAdmin, bool endsTransaction)
     {
-        if (Interlocked.Increment(ref taken) > (isAdmin ? most + Spare : most))
+        if (Interlocked.Increment(ref taken) > most + (isAdmin ? Spare : endsTransaction ? SpareForEnds : 0))
         {
             Leave();
             throw new DbException(

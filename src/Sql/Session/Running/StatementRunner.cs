@@ -51,7 +51,12 @@ internal sealed class StatementRunner(
     /// <summary>Gives the commands on the thread that a statement without a plan needs.</summary>
     public OnThread<SessionCommands> EnterAsync(Statement command, SessionCommands commands)
     {
-        RunningStatement.CheckHeap();
+        // These commands free memory, so a full heap must not refuse them.
+        if (command is not (CloseCursorStatement or DeallocateStatement or DiscardStatement or UnlistenStatement or ResetStatement))
+        {
+            RunningStatement.CheckHeap();
+        }
+
         return new(threads.For(command), commands);
     }
 

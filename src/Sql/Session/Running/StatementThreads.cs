@@ -27,8 +27,7 @@ internal sealed class StatementThreads(
     private const int BriefCommit = 64;
 
     /// <summary>For work that may take long.</summary>
-    public StatementThread Reach =>
-        new(frame.Call?.Thread ?? (transaction.WaitsForOwners || !call.HasSeat ? call.Own() : null), mayStay: false, call.Long());
+    public StatementThread Reach => Long(endsTransaction: false);
 
     public StatementThread ReachRows => new(frame.Call?.Thread ?? (RowsNeedThread ? call.Own() : null), mayStay: true, call);
 
@@ -43,7 +42,7 @@ internal sealed class StatementThreads(
 
     /// <summary>A commit is long if it is large, involves other replicasets, or must first keep a portal's result.</summary>
     public StatementThread ForCommit =>
-        LongIf(transaction.Elsewhere is not null || transaction.Storage is { WriteCount: > BriefCommit });
+        LongIf(transaction.Elsewhere is not null || transaction.Storage is { WriteCount: > BriefCommit }, endsTransaction: true);
 
     public StatementThread For(string sql) => LongIf(sql.Length > BriefText);
 
@@ -53,9 +52,14 @@ internal sealed class StatementThreads(
     /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open. SET LOCAL is brief.</summary>
     public StatementThread For(Statement command) =>
         command is TransactionStatement { Verb: TransactionVerb.CommitPrepared or TransactionVerb.RollbackPrepared }
-            ? new(engine.Options.Shards is { HasSpread: true } ? call.Own() : null, mayStay: false)
+            ? new(engine.Options.Shards is { HasSpread: true } ? call.Own(endsTransaction: true) : null, mayStay: false)
             : LongIf(command is not SetStatement { Scope: SetScope.Local });
 
     /// <summary>Any step may have to compute the remaining rows of a running portal first.</summary>
-    private StatementThread LongIf(bool isLong) => isLong || frame.Running is not null ? Reach : new(null, mayStay: true);
+    private StatementThread LongIf(bool isLong, bool endsTransaction = false) =>
+        isLong || frame.Running is not null ? Long(endsTransaction) : new(null, mayStay: true);
+
+    private StatementThread Long(bool endsTransaction) => new(
+        frame.Call?.Thread ?? (transaction.WaitsForOwners || !call.HasSeat ? call.Own(endsTransaction) : null),
+        mayStay: false, call.Long());
 }

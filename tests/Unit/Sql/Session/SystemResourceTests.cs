@@ -33,6 +33,24 @@ public sealed class SystemResourceTests
     }
 
     [Fact]
+    public async Task A_large_transaction_commits_while_all_threads_wait_for_its_locks()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(adjust: options => options with { MostThreads = 1 });
+        await server.RunAsync(Recursion);
+        await using SqlClient holder = server.LogIn("bob"), waiter = server.LogIn("bob");
+        await holder.RunAsync("begin; select from t for update; insert into t select generate_series(2, 200)");
+        Task<string> waiting = waiter.RunAsync("select r(1)");
+        await server.UntilBlockedAsync(waiter);
+        while (((Picodata.Sql.SqlEngine)server.Engine).Seats.TryTake())
+        {
+        }
+
+        await holder.RunAsync("commit");
+        Assert.Equal("(1)", await waiting);
+        Assert.Equal("(200)", await holder.RunAsync("select count(*) from t"));
+    }
+
+    [Fact]
     public async Task Fragments_leave_threads_of_the_pool_for_heartbeats()
     {
         await using SqlServer server = await SqlServer.StartAsync();
@@ -127,19 +145,26 @@ public sealed class SystemResourceTests
         Assert.Equal("(500)", await server.RunAsync("select count(*) from t"));
     }
 
-    [Fact]
-    public async Task A_large_block_can_roll_back_while_the_heap_is_full()
+    [Theory]
+    [InlineData("rollback", "ROLLBACK")]
+    [InlineData("close all", "CLOSE CURSOR ALL")]
+    [InlineData("deallocate all", "DEALLOCATE ALL")]
+    [InlineData("discard plans", "DISCARD PLANS")]
+    [InlineData("unlisten *", "UNLISTEN")]
+    [InlineData("reset all", "RESET")]
+    public async Task A_large_block_can_free_memory_while_the_heap_is_full(string command, string tag)
     {
         var guard = new SwitchedGuard();
         await using SqlServer server =
             await SqlServer.StartAsync(adjust: options => options with { ClientMemory = new("all clients", 64 << 20) { Guard = guard } });
         await using SqlClient client = server.LogIn("admin");
         await client.RunAsync("begin");
+        await client.RunAsync(command);
         await client.RunAsync("rollback");
         await client.RunAsync("begin; select length(repeat('x', g)) from generate_series(100000, 100000) g");
         guard.HasRoom = false;
-        await client.RunAsync("rollback");
-        Assert.Equal("ROLLBACK", client.Tag);
+        await client.RunAsync(command);
+        Assert.Equal(tag, client.Tag);
     }
 
     [Fact]
