@@ -12,6 +12,7 @@ internal sealed class InstanceConfig
 
     private readonly IReadOnlyDictionary<string, ConfigValue> values;
     private readonly IReadOnlyDictionary<string, Dictionary<string, string>> tiers;
+    private int? threads;
 
     public InstanceConfig(
         IReadOnlyDictionary<string, ConfigValue> values,
@@ -73,7 +74,7 @@ internal sealed class InstanceConfig
         Size("instance.memtx.memory"), Size("instance.client_memory"));
 
     /// <inheritdoc cref="ThreadBudget"/>
-    public int StatementThreads => ThreadBudget.ForStatements(Memory.Limit, Environment.ProcessorCount, KernelFiles.Own);
+    public int StatementThreads => threads ??= ThreadBudget.ForStatements(Memory.Limit, Environment.ProcessorCount, KernelFiles.Own);
 
     /// <summary>Whether the group may read the instance's files; null: where it could before.</summary>
     public bool? GroupAccess => Text("instance.group_access") is { Length: > 0 } said ? said == "true" : null;

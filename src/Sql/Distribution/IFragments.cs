@@ -12,5 +12,5 @@ public interface IFragments
     IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel);
 
     /// <summary>Reads from such a cursor on another thread, because the caller must send heartbeats meanwhile. Can throw 53000.</summary>
-    ValueTask<bool> ComputeAsync(Func<bool> read) => new(Task.Run(read));
+    ValueTask<bool> ComputeAsync(Func<bool> read);
 }

@@ -153,6 +153,8 @@ public sealed class RemoteBranchTests
 
         public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) => new Endless(Begun, cancel);
 
+        public ValueTask<bool> ComputeAsync(Func<bool> read) => new(Task.Run(read));
+
         private sealed class Endless(SemaphoreSlim begun, CancellationToken cancel) : IndexCursor
         {
             public override ReadOnlySpan<byte> Current => [];

@@ -185,16 +185,10 @@ public sealed class BadNeighboursTests : IDisposable
 
     private static string Elections(InstanceProcess instance) => string.Join('\n', instance.LogLines().Where(line => line.Contains("election", StringComparison.OrdinalIgnoreCase) || line.Contains("new leader", StringComparison.Ordinal)));
 
-    private static long Memory(InstanceProcess instance) => StatusBytes(instance, "VmRSS:");
+    private static long Memory(InstanceProcess instance) => instance.StatusBytes("VmRSS:");
 
     /// <summary>Without the pages of mapped files. The kernel evicts and reloads tens of megabytes of those as it likes.</summary>
-    private static long OwnMemory(InstanceProcess instance) => StatusBytes(instance, "RssAnon:") + StatusBytes(instance, "RssShmem:");
-
-    private static long StatusBytes(InstanceProcess instance, string name)
-    {
-        string line = File.ReadLines($"/proc/{instance.ProcessId}/status").First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return long.Parse(line[name.Length..^2], CultureInfo.InvariantCulture) << 10;
-    }
+    private static long OwnMemory(InstanceProcess instance) => instance.StatusBytes("RssAnon:") + instance.StatusBytes("RssShmem:");
 
     /// <summary>What the process holds once it is at most <paramref name="wanted"/>, or the least that it held in that time.</summary>
     private static async Task<long> SettledMemoryAsync(InstanceProcess instance, long wanted, TimeSpan patience)

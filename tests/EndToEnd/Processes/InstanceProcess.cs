@@ -58,9 +58,9 @@ internal sealed class InstanceProcess : IDisposable
     public int ProcessId => process!.Id;
 
     /// <summary>The largest resident size since the process started.</summary>
-    public long PeakMebibytes => Mebibytes("VmHWM:");
+    public long PeakMebibytes => StatusBytes("VmHWM:") >> 20;
 
-    public long ResidentMebibytes => Mebibytes("VmRSS:");
+    public long ResidentMebibytes => StatusBytes("VmRSS:") >> 20;
 
     /// <summary>Variables of the process, from its next start on.</summary>
     public Dictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
@@ -255,8 +255,8 @@ internal sealed class InstanceProcess : IDisposable
     /// <summary>SIGHUP: files of logs are opened anew.</summary>
     public Task HangUpAsync() => SignalAsync("HUP");
 
-    private long Mebibytes(string field) => long.Parse(
-        File.ReadLines($"/proc/{ProcessId}/status").Single(line => line.StartsWith(field, StringComparison.Ordinal))[field.Length..^2]) >> 10;
+    public long StatusBytes(string field) => long.Parse(
+        File.ReadLines($"/proc/{ProcessId}/status").Single(line => line.StartsWith(field, StringComparison.Ordinal))[field.Length..^2]) << 10;
 
     private async Task SignalAsync(string name)
     {
