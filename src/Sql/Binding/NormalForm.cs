@@ -35,6 +35,15 @@ internal static class NormalForm
         });
     }
 
+    /// <summary>
+    /// The form of a key or predicate whose values are stored. If these have depended on the writer's settings or on names in the catalog,
+    /// the form equals no expression of a query.
+    /// </summary>
+    public static BoundExpression OfKey(BoundExpression key) =>
+        ExpressionRewriter.Any(key, node => node is BoundCall { Function.PrintsBySession: true })
+            ? new BoundCall(AnyStored, [], key.Type)
+            : Of(key);
+
     /// <summary>The type that holds the same values: text for varchar, bigint for the other integers.</summary>
     private static SqlType Widest(SqlType type) => type == SqlType.Varchar ? SqlType.Text : type.IsArray ? type : NarrowIntegers.Wide(type);
 

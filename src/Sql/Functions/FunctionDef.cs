@@ -128,8 +128,10 @@ public sealed class ResolvedFunction
 
     public bool IsStrict => Definition.IsStrict;
 
-    public Volatility Volatility =>
-        Definition.PrintsArguments && ArgumentTypes.Any(CastTable.DependsOnSession) ? Volatility.Stable : Definition.Volatility;
+    public Volatility Volatility => PrintsBySession ? Volatility.Stable : Definition.Volatility;
+
+    /// <summary>The call is declared immutable, but prints a value whose text depends on the session.</summary>
+    internal bool PrintsBySession => Definition.PrintsArguments && ArgumentTypes.Any(CastTable.DependsOnSession);
 
     /// <summary>As it was declared: a stored function is at most stable for the planner.</summary>
     public bool IsImmutable => (Definition.StoredCall?.Volatility ?? Definition.Volatility) == Volatility.Immutable;

@@ -21,7 +21,7 @@ internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IRe
 
     /// <summary>As in PostgreSQL, searches are not used under row-level security. Their time would tell of hidden rows.</summary>
     public (SearchKey Key, IndexExpressions Own)[] Keys { get; } = table.Policy is not null ? []
-        : [.. SearchKey.Of(table.Table).Select(key => (key, key.Expressions.Over(table.Range).Map(NormalForm.Of)))];
+        : [.. SearchKey.Of(table.Table).Select(key => (key, key.Expressions.Over(table.Range).Map(NormalForm.OfKey)))];
 
     public static bool MayApply(BoundTableSource table, IReadOnlyList<BoundExpression> conditions) =>
         table is { IndexedBy: null, Table.PrimaryIndex: not null }

@@ -46,7 +46,7 @@ public sealed partial class Planner
     {
         if (!(indexExpressions ??= []).TryGetValue((index, table.Range), out IndexExpressions? own))
         {
-            indexExpressions[(index, table.Range)] = own = index.Expressions!.Value.Over(table.Range).Map(NormalForm.Of);
+            indexExpressions[(index, table.Range)] = own = index.Expressions!.Value.Over(table.Range).Map(NormalForm.OfKey);
         }
 
         return own;

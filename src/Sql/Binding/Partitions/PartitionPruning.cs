@@ -18,7 +18,7 @@ internal sealed class PartitionPruning
     {
         (Named, this.range) = (named, range);
         BoundRange root = named.AsRoot(range);
-        keys = [.. named.Router.Keys(column => root.ValueOf(column.Column)).Select(Normal)];
+        keys = [.. named.Router.Keys(column => root.ValueOf(column.Column)).Select(key => NormalForm.OfKey(Conditions.Bare(key)))];
         condition = All(conditions);
     }
 
