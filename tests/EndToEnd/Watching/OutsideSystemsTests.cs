@@ -33,9 +33,11 @@ public sealed class OutsideSystemsTests : IDisposable
         Assert.Equal(names, lines.Any(line => line.Contains("layoffs", StringComparison.Ordinal)));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("speed", "slow")]
-    public async Task Traces_reach_a_collector_whose_certificate_the_environment_names()
+    public async Task Traces_reach_a_collector_with_the_certificates_that_the_environment_names(bool isMutual)
     {
         using X509Certificate2 certificate = WriteCertificate();
         using var collector = new TcpListener(IPAddress.Loopback, 0);
@@ -43,12 +45,19 @@ public sealed class OutsideSystemsTests : IDisposable
         using InstanceProcess instance = InstanceProcess.Planned(
             directory.Sub("i1"), ["--traces-endpoint", $"https://{collector.LocalEndpoint}", "--traces-sample-ratio", "1"]);
         instance.Environment["OTEL_EXPORTER_OTLP_CERTIFICATE"] = directory.Sub("own.crt");
+        if (isMutual)
+        {
+            instance.Environment["OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"] = directory.Sub("own.crt");
+            instance.Environment["OTEL_EXPORTER_OTLP_CLIENT_KEY"] = directory.Sub("own.key");
+        }
+
         await instance.StartAgainAsync();
         await instance.ScalarAsync("SELECT 1");
 
         using TcpClient exporter = await collector.AcceptTcpClientAsync().WaitAsync(Patience);
-        await using var secure = new SslStream(exporter.GetStream());
-        await secure.AuthenticateAsServerAsync(certificate);
+        await using var secure = new SslStream(
+            exporter.GetStream(), false, (_, shown, _, _) => isMutual ? certificate.Equals(shown) : shown is null);
+        await secure.AuthenticateAsServerAsync(certificate, clientCertificateRequired: true, checkCertificateRevocation: false);
         using var request = new StreamReader(secure);
         Assert.Equal("POST /v1/traces HTTP/1.1", await request.ReadLineAsync().WaitAsync(Patience));
     }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Unit.Sql.Spread;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Execution;
@@ -15,14 +16,21 @@ public sealed class ConstraintOrderTests
     [InlineData("merge into t using (values (1)) s (id) on t.id = s.id when matched then update set q = {0}")]
     public async Task A_check_comes_before_the_expressions_of_indexes(string write)
     {
-        await using SqlServer server = await SqlServer.StartAsync();
-        await using SqlClient client = server.Connect();
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
         const string partitions = "partition by range (id); create table t1 partition of t for values from (0) to (10); "
             + "create table t2 partition of t default";
-        foreach (string shape in (string[])["", partitions])
+        foreach ((string shape, bool isSpread) in new[] { ("", false), (partitions, false), ("", true), (partitions, true) })
         {
             await client.RunAsync($"create table t (id int primary key, q int check (q <> 0)) {shape}");
             await client.RunAsync("create index on t ((100 / q)); create index on t (id) where 100 / q > 1; insert into t values (1, 1)");
+            if (isSpread)
+            {
+                await client.RunAsync("alter database picodata set replicaset owner1");
+                await places.SpreadAsync();
+                Assert.Equal(1, places.RowsElsewhere);
+            }
+
             Assert.Null(await client.TryAsync(string.Format(write, 0), SqlStates.CheckViolation));
             await client.RunAsync(string.Format(write, 4));
             Assert.Equal("(4)", await client.RunAsync("select q from t where 100 / q = 25; drop table t"));
