@@ -42,7 +42,18 @@ public sealed class BoundRange(string alias, IReadOnlyList<RangeColumn> columns)
 
     internal List<BoundRange> WithPresence() => Presence is null ? [this] : [this, Presence.Range];
 
-    internal BoundExpression ValueOf(int column) => Join?.Values[column] ?? StandsFor?[column] ?? new BoundColumn(this, column, Columns[column].Type);
+    internal BoundExpression ValueOf(int column)
+    {
+        ReadColumns?.Add(column + 1);
+        return UnreadValueOf(column);
+    }
+
+    /// <summary>As <see cref="ValueOf"/>, for a value that does not become part of the statement, and so needs no privilege.</summary>
+    internal BoundExpression UnreadValueOf(int column) =>
+        Join?.Values[column] ?? StandsFor?[column] ?? new BoundColumn(this, column, Columns[column].Type);
+
+    /// <summary>For a view that is written, <see cref="RelationAccess.NotedColumns"/>. The bound statement has only its table's.</summary>
+    internal HashSet<int>? ReadColumns { get; set; }
 
     /// <summary>For a view that is written: what its columns stand for, over the range of its table. Else null.</summary>
     internal IReadOnlyList<BoundExpression>? StandsFor { get; init; }
@@ -63,6 +74,9 @@ public sealed record RelationAccess(Relation Relation, bool Reads, bool Writes)
 
     /// <summary>The FROM item or target whose columns are the relation's; null where there is none.</summary>
     internal BoundLeaf? Source { get; set; }
+
+    /// <summary>In place of <see cref="Source"/> for a write through views: the attribute numbers that the binder has read.</summary>
+    internal HashSet<int>? NotedColumns { get; set; }
 
     /// <summary>The writes, each with its attribute numbers. 0 stands for the whole relation.</summary>
     internal List<(AccessCommand Command, int[] Columns)> Changes { get; } = [];

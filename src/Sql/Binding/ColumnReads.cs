@@ -17,7 +17,7 @@ internal sealed class ColumnReads
     {
         if (access.Source is null)
         {
-            return [0];
+            return access.NotedColumns ?? [0];
         }
 
         var reads = new ColumnReads(access);
@@ -28,6 +28,20 @@ internal sealed class ColumnReads
 
         reads.Visit(statement);
         return reads.numbers;
+    }
+
+    /// <summary>Returns the attribute numbers of a range that an expression reads.</summary>
+    public static HashSet<int> In(BoundExpression expression, BoundRange range)
+    {
+        HashSet<int> found = [];
+        QueryWalker.VisitExpression(expression, node =>
+        {
+            if (node is BoundColumn column && column.Range == range)
+            {
+                found.Add(NumberOf(range, column.Column));
+            }
+        });
+        return found;
     }
 
     private void Visit(BoundStatement statement)

@@ -8,7 +8,16 @@ namespace Picodata.Sql;
 /// <param name="Value">What it stands for; for columns merged by USING possibly a COALESCE.</param>
 /// <param name="IsHidden">Left out of <c>*</c>.</param>
 /// <param name="Origin">Where RowDescription says it comes from.</param>
-internal readonly record struct ScopeColumn(string Name, BoundExpression Value, bool IsHidden, RangeColumn Origin);
+internal readonly record struct ScopeColumn(string Name, BoundExpression Value, bool IsHidden, RangeColumn Origin)
+{
+    public BoundExpression Value
+    {
+        get => InView is ({ } view, var column) ? view.ValueOf(column) : field;
+    } = Value;
+
+    /// <summary>Set for a view that is written, which must learn of each read (<see cref="BoundRange.ReadColumns"/>).</summary>
+    public (BoundRange? Range, int Column) InView { get; init; }
+}
 
 /// <summary>
 /// The names that expressions of one query level see: ranges for qualified names, columns for bare names and <c>*</c>. Not all
@@ -97,7 +106,10 @@ internal sealed class Scope(BindingContext context, Scope? parent = null)
         for (int i = 0; i < range.Columns.Count; i++)
         {
             RangeColumn column = range.Columns[i];
-            Columns.Add(new ScopeColumn(column.Name, range.ValueOf(i), column.IsHidden, column));
+            Columns.Add(new ScopeColumn(column.Name, range.UnreadValueOf(i), column.IsHidden, column)
+            {
+                InView = (range.ReadColumns is null ? null : range, i),
+            });
         }
     }
 

@@ -19,6 +19,7 @@ internal static class AssignmentBinder
         scope.Written = written.Source.Range;
         List<BoundAssignment> result = BindAssignments(set, table, scope);
         written.Needs(AccessCommand.Update, [.. result.Select(assignment => assignment.Ordinal)]);
+        written.Reads(set.SelectMany(one => one.Columns).Where(name => name.Part is not null).Select(name => TargetColumn(table, name)));
         if (scope.Context.Options.FilledColumn is not null)
         {
             return result;

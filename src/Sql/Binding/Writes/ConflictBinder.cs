@@ -58,6 +58,7 @@ internal static class ConflictBinder
                 "For example, ON CONFLICT (column_name).");
         }
 
+        written.Reads(arbiter.Parts.Select(part => part.Ordinal));
         WrittenRelation excluded = written.Views.Count > 0
             ? WriteTargetBinder.Bind(
                 outer.Context, new NamedSource(name) { Alias = "excluded" }, new WriteIntent("insert into", Reads: true))

@@ -27,7 +27,7 @@ internal static class UpdateDeleteBinder
             Ctes = ctes,
             From = from,
             Assignments = AssignmentBinder.BindSet(written, statement.Set, scope),
-            Where = Restrict(context, written, PolicyCommand.Update, BindRowChoice(statement.CurrentOf, statement.Where, target, scope)),
+            Where = Restrict(context, written, PolicyCommand.Update, BindRowChoice(statement.CurrentOf, statement.Where, written, scope)),
             Checks =
             [
                 .. PolicyBinder.GuardsOf(belowViews, target, PolicyCommand.Select, CheckKind.NewRow),
@@ -59,13 +59,22 @@ internal static class UpdateDeleteBinder
             Target = target,
             Ctes = ctes,
             Using = source,
-            Where = Restrict(context, written, PolicyCommand.Delete, BindRowChoice(statement.CurrentOf, statement.Where, target, scope)),
+            Where = Restrict(context, written, PolicyCommand.Delete, BindRowChoice(statement.CurrentOf, statement.Where, written, scope)),
             Returning = ReturningBinder.Bind(statement.Returning, scope.Ranges, scope.Columns, outer),
         };
     }
 
-    private static BoundExpression? BindRowChoice(string? cursor, Expr? where, BoundTableSource target, Scope scope) =>
-        cursor is null ? ExpressionBinder.BindWhere(where, scope) : CursorBinder.BindCurrentOf(cursor, target);
+    private static BoundExpression? BindRowChoice(string? cursor, Expr? where, WrittenRelation written, Scope scope)
+    {
+        if (cursor is null)
+        {
+            return ExpressionBinder.BindWhere(where, scope);
+        }
+
+        BoundExpression current = CursorBinder.BindCurrentOf(cursor, written.Source);
+        written.Reads(written.Source.Table.RowKey);
+        return current;
+    }
 
     /// <summary>Combines the conditions for the rows of UPDATE or DELETE: the statement's, the views' and the policies'.</summary>
     private static BoundExpression? Restrict(BindingContext context, WrittenRelation written, PolicyCommand command, BoundExpression? where)

@@ -20,8 +20,16 @@ internal static class WriteTargetBinder
         (int, int)[] columns =
             [.. range.Columns.Select((column, i) => relation is TableDef ? (column.ColumnNumber, i) : (i + 1, written.OrdinalOf(i)))];
 
-        // A view's columns stand for expressions, so the columns that are read from it are unknown.
-        access.Source = relation is TableDef && !context.IsInView ? written.Source : null;
+        if (range.StandsFor is null && !context.IsInView)
+        {
+            access.Source = written.Source;
+        }
+        else
+        {
+            access.NotedColumns = [];
+            range.ReadColumns = range.StandsFor is null ? null : access.NotedColumns;
+        }
+
         return written with { Levels = [.. written.Levels, (access, columns)] };
     }
 
@@ -141,14 +149,14 @@ internal static class WriteTargetBinder
             throw NotWritable(context, intent.Verb);
         }
 
+        BoundExpression? where = ExpressionBinder.BindWhere(select.Where, scope);
+        inner.ReadsInView(targets.Select(target => target.Expression).Append(where).OfType<BoundExpression>());
         RangeColumn[] columns =
             [.. targets.Select(target => new RangeColumn(target.Column.Name, target.Column.Type, target.Column.TypeModifier))];
         return inner with
         {
             Range = new BoundRange("", columns) { StandsFor = [.. targets.Select(target => target.Expression)] },
-            Filters = ExpressionBinder.BindWhere(select.Where, scope) is { } where
-                ? [.. inner.Filters, (context.Views[^1], where)]
-                : inner.Filters,
+            Filters = where is null ? inner.Filters : [.. inner.Filters, (context.Views[^1], where)],
         };
     }
 

@@ -24,7 +24,23 @@ internal sealed record WrittenRelation(BoundTableSource Source, BoundRange Range
         }
     }
 
+    /// <summary>Notes columns of the table that the statement reads without naming them. A view that lacks one is read whole.</summary>
+    public void Reads(IEnumerable<int> ordinals)
+    {
+        foreach (int ordinal in ordinals)
+        {
+            foreach ((RelationAccess access, (int Number, int Ordinal)[] columns) in Levels)
+            {
+                access.NotedColumns?.Add(Array.Find(columns, column => column.Ordinal == ordinal).Number);
+            }
+        }
+    }
+
+    /// <summary>Notes the columns of the table that the expressions of a view above it read.</summary>
+    public void ReadsInView(IEnumerable<BoundExpression> expressions) =>
+        Levels[0].Access.NotedColumns!.UnionWith(expressions.SelectMany(expression => ColumnReads.In(expression, Source.Range)));
+
     /// <summary>The table's ordinal for a column of <see cref="Range"/>; -1 for one that is computed.</summary>
     public int OrdinalOf(int column) =>
-        Range.ValueOf(column) is BoundColumn own && !Source.Table.Columns[own.Column].IsHidden ? own.Column : -1;
+        Range.UnreadValueOf(column) is BoundColumn own && !Source.Table.Columns[own.Column].IsHidden ? own.Column : -1;
 }

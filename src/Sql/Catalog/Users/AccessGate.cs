@@ -95,6 +95,10 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
 
     public void Require(AccessCommand command, Relation relation) => Require(command, AccessObject.Of(relation));
 
+    /// <summary>Whether the user may insert, update and delete in the whole table.</summary>
+    public bool MayChangeRows(TableDef table) => Array.TrueForAll<AccessCommand>(
+        [AccessCommand.Insert, AccessCommand.Update, AccessCommand.Delete], write => May(users, actor.Id, write, AccessObject.Of(table)));
+
     /// <summary>Refuses unless the user may make objects of a class.</summary>
     public void RequireCreate(AccessClass target, string name) => Require(AccessCommand.Create, new AccessObject(target, UserCatalog.AllObjects, name, UserCatalog.Admin));
 
@@ -194,13 +198,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         }
 
         string exact = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin), right = InMessages(exact);
-        string? detail = exact != right ? $"The statement needs the {exact.ToUpperInvariant()} privilege."
-            : exact == "read" && target.Class == AccessClass.Table ? "The statement needs the SELECT privilege on every column that it reads."
-            : command == AccessCommand.Grant ? "Only the owner can grant this, or a user who has it with the grant or admin option."
-            : command == AccessCommand.LockForWriting ? "The statement needs the UPDATE, DELETE or TRUNCATE privilege."
-            : command == AccessCommand.SetValue ? "The statement needs the UPDATE privilege on the sequence."
-            : command == AccessCommand.NextValue ? "The statement needs the USAGE or UPDATE privilege on the sequence."
-            : null;
+        string? detail = exact != right ? $"The statement needs the {exact.ToUpperInvariant()} privilege." : Need(command, target, exact);
         string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", AccessClass.Schema or AccessClass.Database => target.Type, _ => "space" };
         return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'", detail)
         {
@@ -214,6 +212,20 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
 
     /// <summary>Whether a user has all rights on an object, and may grant them.</summary>
     public static bool IsOwner(UserCatalog users, uint userId, AccessObject target) => userId == UserCatalog.Admin || Owns(users, userId, target);
+
+    /// <summary>The detail of a refusal whose message does not name the missing privilege.</summary>
+    private static string? Need(AccessCommand command, AccessObject target, string right) => (command, target.Class) switch
+    {
+        (_, AccessClass.Table) when right == "read" => "The statement needs the SELECT privilege on every column that it reads.",
+        (AccessCommand.Grant, _) => "Only the owner can grant this, or a user who has it with the grant or admin option.",
+        (AccessCommand.LockForWriting, _) => "The statement needs the UPDATE, DELETE or TRUNCATE privilege.",
+        (AccessCommand.SetValue, _) => "The statement needs the UPDATE privilege on the sequence.",
+        (AccessCommand.NextValue, _) => "The statement needs the USAGE or UPDATE privilege on the sequence.",
+        (AccessCommand.CreateIndex, _) => "The statement needs the table's ownership or the CREATE TABLE privilege.",
+        (AccessCommand.Create, AccessClass.Table) =>
+            "The statement needs CREATE on the schema. A temporary table needs TEMPORARY on the database.",
+        _ => null,
+    };
 
     /// <summary>Who has the rights of the owner's role is an owner too.</summary>
     private static bool Owns(UserCatalog users, uint userId, AccessObject target) =>

@@ -215,7 +215,7 @@ internal static class AccessRules
         [typeof(AlterUserStatement)] = [AccessCommand.Alter, AccessCommand.AlterOwn, AccessCommand.Create],
         [typeof(CommentStatement)] = [AccessCommand.Comment, AccessCommand.ChangeTriggers],
         [typeof(DropStatement)] = [AccessCommand.Drop, AccessCommand.DropIndex],
-        [typeof(TruncateStatement)] = [AccessCommand.Truncate],
+        [typeof(TruncateStatement)] = [AccessCommand.Truncate, AccessCommand.SetValue],
         [typeof(RefreshStatement)] = [AccessCommand.Refresh],
         [typeof(ReassignOwnedStatement)] = [AccessCommand.ChangeOwner, AccessCommand.Alter],
         [typeof(DropOwnedStatement)] = [AccessCommand.Drop],

@@ -255,7 +255,7 @@ internal static class DropDdl
 
     public static void Truncate(DdlContext context, TruncateStatement statement)
     {
-        List<TableDef> tables = KeyDependents.ToTruncate(context, statement);
+        List<TableDef> tables = KeyDependents.ToTruncate(context, statement), writable = tables.FindAll(context.Gate.MayChangeRows);
         foreach (TableDef table in tables)
         {
             WaitingTables.RequireRows(table);
@@ -275,13 +275,25 @@ internal static class DropDdl
             context.Audit(CatalogKind.Table, "truncate", "truncated", table.Name);
             if (statement.RestartIdentity)
             {
-                foreach (SequenceDef sequence in OwnedBy(context, table))
-                {
-                    // written again, the sequence is the transaction's own: a rollback takes the restart back
-                    SequenceDdl.Write(context, sequence);
-                    context.Transaction.SetSequenceValue(sequence.SequenceId, sequence.Start, false);
-                }
+                RestartSequences(context, table, writable);
             }
+        }
+    }
+
+    /// <param name="writable">The truncated tables on which the user has Picodata's WRITE, which includes this restart.</param>
+    private static void RestartSequences(DdlContext context, TableDef table, List<TableDef> writable)
+    {
+        foreach (SequenceDef sequence in OwnedBy(context, table))
+        {
+            if (!sequence.IsRowId && !writable.Contains(table)
+                && !(table.PartitionLink is not null && PartitionDdl.IsBelowOneOf(context, table, writable)))
+            {
+                context.Gate.Require(AccessCommand.SetValue, sequence);
+            }
+
+            // written again, the sequence is the transaction's own: a rollback takes the restart back
+            SequenceDdl.Write(context, sequence);
+            context.Transaction.SetSequenceValue(sequence.SequenceId, sequence.Start, false);
         }
     }
 }

@@ -307,7 +307,7 @@ internal static class UserStatements
             }
 
             bool hasGranted = context.Users.Privileges.Any(entry => entry.PassedBy == user.Id && !drop.Names.Any(name => name.Name == context.Users.Find(entry.GranteeId)?.Name));
-            IReadOnlyList<string> owned = [.. context.OwnedObjects(user.Id), .. hasGranted ? (string[])["grantor of privileges: REVOKE this user's privileges with CASCADE"] : []];
+            IReadOnlyList<string> owned = [.. context.OwnedObjects(user.Id), .. hasGranted ? (string[])["grantor of privileges: run DROP OWNED, or REVOKE this user's privileges with CASCADE"] : []];
             if (owned.Count > 0)
             {
                 throw new DbException(

@@ -85,6 +85,9 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
     /// <summary>Messages that came besides, since the session began or somebody emptied the list.</summary>
     public List<string> Notices { get; } = [];
 
+    /// <summary>The data for the next COPY FROM STDIN.</summary>
+    public string CopyInput { get; set; } = "";
+
     /// <summary>Runs a text; its rows.</summary>
     public async Task<string> RunAsync(string sql)
     {
@@ -169,7 +172,11 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
     {
     }
 
-    ValueTask<ReadOnlyMemory<byte>> ICommandOutput.ReadCopyDataAsync(CancellationToken cancel) => new(ReadOnlyMemory<byte>.Empty);
+    ValueTask<ReadOnlyMemory<byte>> ICommandOutput.ReadCopyDataAsync(CancellationToken cancel)
+    {
+        (byte[] data, CopyInput) = (Encoding.UTF8.GetBytes(CopyInput), "");
+        return new(data);
+    }
 
     int ICommandOutput.PendingBytes => 0;
 

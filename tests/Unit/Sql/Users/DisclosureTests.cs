@@ -24,6 +24,29 @@ public sealed class DisclosureTests
     }
 
     [Theory]
+    [InlineData("1\t-1\n", SqlStates.CheckViolation)]
+    [InlineData("2\t1\n", SqlStates.UniqueViolation)]
+    public async Task An_error_of_COPY_hides_other_columns(string line, string state)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(
+            "create user bob; create table claim (id int primary key, n int check (n > 0), s text unique default 'secret'); "
+            + "insert into claim (id, n) values (9, 1); grant insert on claim to bob");
+        await using SqlClient bob = server.LogIn("bob");
+        Assert.DoesNotContain("secret", await ErrorAsync());
+        await server.RunAsync("grant select on claim to bob");
+        Assert.Contains("secret", await ErrorAsync());
+
+        async Task<string> ErrorAsync()
+        {
+            bob.CopyInput = line;
+            DbException error = await Assert.ThrowsAsync<DbException>(() => bob.RunAsync("copy claim (id, n) from stdin"));
+            Assert.Equal(state, error.SqlState);
+            return $"{error.Message} {error.Detail}";
+        }
+    }
+
+    [Theory]
     [InlineData("update _pico_tier set replication_factor = 2")]
     [InlineData("update _pico_replicaset set weight = 0")]
     [InlineData("select auth from _pico_user")]
@@ -63,6 +86,8 @@ public sealed class DisclosureTests
     [InlineData("checkpoint", "pg_checkpoint")]
     [InlineData("select setval('s', 5)", "UPDATE privilege on the sequence")]
     [InlineData("select nextval('s')", "USAGE or UPDATE")]
+    [InlineData("reindex table t", "ownership or the CREATE TABLE privilege")]
+    [InlineData("create temp table own (a int)", "TEMPORARY on the database")]
     [InlineData("begin; lock t", "UPDATE, DELETE or TRUNCATE")]
     [InlineData("grant insert on t to public", "grant or admin option")]
     [InlineData("refresh materialized view m", "owner of materialized view m")]
@@ -73,6 +98,7 @@ public sealed class DisclosureTests
         await using SqlServer server = await SqlServer.StartAsync();
         await server.RunAsync(
             "create user bob; create table t (a int); grant insert on t to bob; create sequence s; create materialized view m as select 1");
+        await server.RunAsync("create index on t ((a + 1))");
         await using SqlClient bob = server.LogIn("bob");
         DbException error = await Assert.ThrowsAsync<DbException>(() => bob.RunAsync(sql));
         Assert.Contains(words, $"{error.Message} {error.Detail} {error.Hint}");
