@@ -12,7 +12,7 @@ internal static class UserTypeInformation
         rows["information_schema.domains"] = scan => scan.Catalog.UserTypes.OfType<DomainType>().Select(domain => Domain(scan, domain));
         rows["information_schema.domain_constraints"] = scan => UserTypeRows.Checks(scan.Catalog).Select(one =>
             Named(scan, Constraint(scan, one.Domain, one.Check), "domain", one.Domain.Type).Yes("is_deferrable", false).Yes("initially_deferred", false).Done());
-        UserTypeRows.Append(rows, "information_schema.check_constraints", scan => UserTypeRows.Checks(scan.Catalog).Select(one =>
+        UserTypeRows.Append(rows, "information_schema.check_constraints", scan => OwnChecks(scan).Select(one =>
             Constraint(scan, one.Domain, one.Check).Set("check_clause", $"(({UserTypeRows.Shown(scan.Catalog, one.Check.Text)}))").Done()));
         rows["information_schema.column_domain_usage"] = DomainColumns;
         rows["information_schema.user_defined_types"] = scan => scan.Catalog.UserTypes.OfType<CompositeType>().Select(type =>
@@ -32,6 +32,11 @@ internal static class UserTypeInformation
 
         Named(scan, row, "udt", type).Set("data_type", InformationSchemaRows.DataType(type));
     }
+
+    private static IEnumerable<(UserType Domain, CheckDef Check)> OwnChecks(SystemScan scan) =>
+        from one in UserTypeRows.Checks(scan.Catalog)
+        where scan.Visible.Owns(new AccessObject(AccessClass.Type, one.Domain.Type.Oid, one.Domain.Type.Name, one.Domain.Row.Owner))
+        select (one.Domain, one.Check);
 
     private static RowBuilder Named(SystemScan scan, RowBuilder row, string prefix, SqlType type) =>
         row.Set(prefix + "_catalog", scan.Database).Set(prefix + "_schema", UserType.Of(type)?.Schema ?? "pg_catalog").Set(prefix + "_name", type.Name);

@@ -32,6 +32,14 @@ internal sealed partial class AccessGate
         MayCreateIn(users, actor.Id, schema, kind),
         schema.Oid == CatalogOids.Public ? new AccessObject(kind, UserCatalog.AllObjects, name, UserCatalog.Admin) : AccessObject.Of(schema));
 
+    /// <summary>
+    /// For a rename. The new name can hide another object from all who search the schema, and so run its owner's code as them.
+    /// </summary>
+    /// <param name="isFunction">For other kinds, Picodata's ALTER is enough in the public that a cluster begins with.</param>
+    public void RequireNameIn(SchemaDef schema, AccessClass kind, bool isFunction = false) => Require(
+        schema.IsTemporary || (schema.Oid == CatalogOids.Public && !isFunction) || MayCreateIn(users, actor.Id, schema, kind),
+        AccessObject.Of(schema));
+
     public void RequireCreateSchema(DatabaseDef database) => Require(MayCreateSchema(database), AccessObject.Of(database));
 
     public void RequireCreateTemporary(CatalogSnapshot catalog, AccessClass kind, string name) => Require(

@@ -40,6 +40,11 @@ internal sealed partial class AlterTable
 
         MaterializedViewDdl.CheckAlter(relation, statement);
         context.Schema = relation is null ? context.Schema : context.Catalog.SchemaOf(relation);
+        if (relation is not null && !context.Schema.IsSystem && statement.Actions.Any(action => action is RenameAction))
+        {
+            context.Gate.RequireNameIn(context.Schema, AccessClass.Table);
+        }
+
         switch (relation)
         {
             case ViewDef view:

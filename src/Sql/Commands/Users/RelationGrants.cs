@@ -41,6 +41,26 @@ internal static class RelationGrants
         return [.. known.Distinct()];
     }
 
+    /// <summary>Everybody can read PostgreSQL's catalogs. 0.2.0 accepts a REVOKE on them, so it gets a warning, not an error.</summary>
+    public static void WarnOfOpenCatalogs(UserStatementContext context, GrantStatement grant, UserEntry grantee)
+    {
+        if (grant is not { IsRevoke: true, Kind: ObjectKind.Table } || grantee.Id != UserCatalog.Public)
+        {
+            return;
+        }
+
+        foreach (ObjectName name in grant.Objects.Where(IsOpen))
+        {
+            context.Notify(new Notice(
+                NoticeSeverity.Warning, SqlStates.Warning, $"no privileges could be revoked for \"{name}\"",
+                "Every user who can connect to the database can read its system views."));
+        }
+
+        bool IsOpen(ObjectName name) => grant.IsAllInSchema
+            ? name.Name is "pg_catalog" or "information_schema"
+            : context.FindObject(ObjectKind.Table, name).Relation is VirtualTableDef;
+    }
+
     /// <summary>Runs the part of a statement that names columns.</summary>
     public static void ChangeColumns(UserStatementContext context, GrantStatement grant, UserEntry grantee)
     {

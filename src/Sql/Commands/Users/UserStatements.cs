@@ -411,6 +411,7 @@ internal static class UserStatements
             string[] privileges = Stored(context, ofKind);
             foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
+                RelationGrants.WarnOfOpenCatalogs(context, ofKind, grantee);
                 RelationGrants.ChangeColumns(context, ofKind, grantee);
 
                 // older members have no foreign keys, and know no such right

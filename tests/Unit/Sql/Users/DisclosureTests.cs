@@ -130,6 +130,18 @@ public sealed class DisclosureTests
         Assert.Null(await bob.TryAsync("alter database shop set session_replication_role = replica", SqlStates.InsufficientPrivilege));
     }
 
+    [Theory]
+    [InlineData("revoke select on pg_proc, t, pg_stat_activity from public", 2)]
+    [InlineData("revoke all on all tables in schema pg_catalog from public", 1)]
+    [InlineData("revoke select on t from public", 0)]
+    public async Task A_revoke_that_cannot_hide_a_catalog_warns(string sql, int warnings)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient admin = server.Connect();
+        await admin.RunAsync($"create table t (id int primary key); {sql}");
+        Assert.Equal(warnings, admin.Notices.Count(notice => notice.StartsWith("no privileges could be", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Sessions_and_databases_of_others_are_hidden()
     {

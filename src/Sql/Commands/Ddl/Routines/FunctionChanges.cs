@@ -21,7 +21,9 @@ internal static class FunctionChanges
         {
             case RenameAction rename:
                 context.Gate.Require(AccessCommand.Rename, function.AsObject);
-                Move(context, function, context.Catalog.FindSchema(function.SchemaOid)!, DdlContext.NewName(new ObjectName([rename.NewName])));
+                SchemaDef own = context.Catalog.FindSchema(function.SchemaOid)!;
+                context.Gate.RequireNameIn(own, AccessClass.Routine, isFunction: !function.IsProcedure);
+                Move(context, function, own, DdlContext.NewName(new ObjectName([rename.NewName])));
                 context.AuditRename(function.Kind, function.Name, rename.NewName);
                 break;
             case SetSchemaAction move:
