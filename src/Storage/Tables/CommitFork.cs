@@ -18,14 +18,14 @@ internal sealed unsafe class CommitFork : IDisposable
     /// <summary>The first view shows the base, and the last one the state that the forks have followed.</summary>
     private readonly List<ReadView> views = [];
 
+    /// <summary>They belong to the commit's undo record after <see cref="Publish"/>.</summary>
+    private ForkedSteps? steps;
+
     private bool isValid = true, isPublished;
 
     private CommitFork(Engine engine, WriteRange writes) => (this.engine, Writes) = (engine, writes);
 
     public WriteRange Writes { get; }
-
-    /// <summary>The undo record of those writes. It belongs to the engine after <see cref="Publish"/>.</summary>
-    public CommitUndo Undo { get; } = new();
 
     public IEnumerable<SpaceState> Touched => spaces.Values.Select(space => space.Origin.State);
 
@@ -37,7 +37,7 @@ internal sealed unsafe class CommitFork : IDisposable
     public static CommitFork? Build(Engine engine, Journal journal, Action checkValid)
     {
         var writes = new WriteRange(journal);
-        if (writes.Count < Engine.LargeCommit)
+        if (writes.Count < Engine.LargeCommit || writes.SpaceIds.Count > ForkedSteps.MostTables)
         {
             return null;
         }
@@ -45,9 +45,8 @@ internal sealed unsafe class CommitFork : IDisposable
         var fork = new CommitFork(engine, writes);
         try
         {
-            if (fork.TryBegin(checkValid))
+            if (fork.TryBegin(checkValid) && fork.TryApply(journal))
             {
-                fork.Apply(journal);
                 fork.CatchUp();
                 return fork;
             }
@@ -94,9 +93,10 @@ internal sealed unsafe class CommitFork : IDisposable
     }
 
     /// <summary>Makes the writes part of the tables. The engine lock has been held since <see cref="TryFollowNewest"/> succeeded.</summary>
-    /// <remarks>If this throws, the writes are in the tables nevertheless, and <see cref="Undo"/> rolls them back.</remarks>
-    public void Publish(NodeVersions engineVersions)
+    /// <remarks>If this throws, the writes are in the tables nevertheless, and <paramref name="undo"/> rolls them back.</remarks>
+    public void Publish(CommitUndo undo, NodeVersions engineVersions)
     {
+        undo.Add(steps!);
         isPublished = true;
         foreach (TreeFork tree in trees)
         {
@@ -126,7 +126,8 @@ internal sealed unsafe class CommitFork : IDisposable
         if (!isPublished)
         {
             trees.ForEach(tree => tree.Discard());
-            Undo.Clear();
+            steps?.Clear();
+            steps = null;
         }
 
         for (int i = views.Count - 1; i >= 0; i--)
@@ -166,7 +167,7 @@ internal sealed unsafe class CommitFork : IDisposable
             {
                 Space origin = Writes.SpaceIn(catalog, id)!;
                 SpaceIndex[] indexes = Array.ConvertAll(origin.Indexes, index => index with { Tree = Fork(index.Tree, baseView) });
-                spaces.Add(id, new ForkedSpace(origin, new Space(origin.Def, indexes, new SpaceState(id))));
+                spaces.Add(id, new ForkedSpace(spaces.Count, origin, new Space(origin.Def, indexes, new SpaceState(id))));
             }
 
             return true;
@@ -191,9 +192,11 @@ internal sealed unsafe class CommitFork : IDisposable
         return views[^1];
     }
 
-    private void Apply(Journal journal)
+    /// <summary>False if a row to delete is gone, which only a commit without locks can cause.</summary>
+    private bool TryApply(Journal journal)
     {
-        Undo.EnsureCapacity(journal.Count - Writes.Start);
+        Space[] origins = [.. spaces.Values.OrderBy(space => space.Number).Select(space => space.Origin)];
+        steps = new ForkedSteps(journal.ShareRows(), Writes.Start, origins);
         ForkedSpace? space = null;
         for (int i = Writes.Start; i < Writes.End; i++)
         {
@@ -202,24 +205,31 @@ internal sealed unsafe class CommitFork : IDisposable
             if (entry.Kind == JournalKind.Put)
             {
                 RowArena.SetBirth(entry.Row, space.Fork.Writable().WriteEpoch);
-                Undo.Add(space.Origin, SpaceRows.Put(space.Fork, entry.Row), entry.Row);
+                steps.Add(space.Number, SpaceRows.Put(space.Fork, entry.Row));
             }
             else if (SpaceRows.Remove(space.Fork, RowArena.Data(entry.Row)) is not 0 and var old)
             {
-                Undo.Add(space.Origin, old, row: 0);
+                steps.Add(space.Number, old);
+            }
+            else
+            {
+                return false;
             }
         }
+
+        return true;
     }
 
     private void NotifySearchIndexes()
     {
-        for (int i = Undo.PrependedCount; i < Undo.Count; i++)
+        for (int i = 0; i < steps!.Count; i++)
         {
-            CommitUndo.Step step = Undo[i];
+            CommitUndo.Step step = steps[i];
             step.Space!.Primary!.Note(step.Old, step.New);
         }
     }
 
+    /// <param name="Number">Its position among the tables of the <see cref="ForkedSteps"/>.</param>
     /// <param name="Fork">Has the forked trees. Its statistics start at zero, so they count only this commit.</param>
-    private sealed record ForkedSpace(Space Origin, Space Fork);
+    private sealed record ForkedSpace(int Number, Space Origin, Space Fork);
 }

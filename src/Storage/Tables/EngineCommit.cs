@@ -75,9 +75,7 @@ internal sealed unsafe partial class Engine
 
     private void Publish(CommitFork fork)
     {
-        fork.Undo.Prepend(applying);
-        applying = fork.Undo;
-        fork.Publish(epochs);
+        fork.Publish(applying, epochs);
         foreach (SpaceState state in fork.Touched)
         {
             Touch(state);

@@ -15,6 +15,7 @@ internal sealed unsafe class ChunkedList<T>
     /// <summary>Doubles until it is a whole chunk, so that short lists stay small and need no finalizer.</summary>
     private T[] first = [];
     private NativeChunks? later;
+    private int holders = 1;
 
     public int Count { get; private set; }
 
@@ -63,6 +64,26 @@ internal sealed unsafe class ChunkedList<T>
         {
             first = [];
         }
+    }
+
+    /// <summary>Adds a holder, who may read on another thread. Nobody may change the items while it does.</summary>
+    public ChunkedList<T> Share()
+    {
+        Interlocked.Increment(ref holders);
+        return this;
+    }
+
+    /// <summary>Removes a holder. The last one empties the list, and may use it again; all others get false.</summary>
+    public bool Release()
+    {
+        if (Volatile.Read(ref holders) > 1 && Interlocked.Decrement(ref holders) > 0)
+        {
+            return false;
+        }
+
+        holders = 1;
+        Truncate(0);
+        return true;
     }
 
     private static int LaterChunksFor(int count) => Math.Max(count - 1, 0) >> Shift;

@@ -5,7 +5,7 @@ namespace Picodata.Storage;
 
 /// <summary>
 /// How to take one applied commit back: replaced rows and schemas, in the order of application. Opaque to the log, which keeps
-/// it until the commit is durable or lost. Until then replaced rows are alive. Used under the gate, unless a fork owns it.
+/// it until the commit is durable or lost. Until then replaced rows are alive. Used under the gate.
 /// </summary>
 internal sealed class CommitUndo
 {
@@ -14,21 +14,24 @@ internal sealed class CommitUndo
     /// <summary>The subjects of the steps. A large commit has millions of steps, and few subjects.</summary>
     private readonly List<object> subjects = [];
 
-    /// <summary>The steps before <see cref="steps"/>, from <see cref="Prepend"/>.</summary>
-    private CommitUndo? prepended;
+    /// <summary>The steps of a fork. They stand before the position <see cref="forkedAt"/> of <see cref="steps"/>.</summary>
+    private ForkedSteps? forked;
+
+    private int forkedAt;
+    private LoggedSize size;
 
     internal enum StepKind : byte { Put, Delete, Schema }
 
     /// <summary>The number of steps.</summary>
-    internal int Count => PrependedCount + steps.Count;
-
-    internal int PrependedCount { get; private set; }
+    internal int Count => ForkedCount + steps.Count;
 
     /// <summary>Steps in the order in which they were applied.</summary>
     internal Step this[int position]
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => position < PrependedCount ? prepended!.OwnStep(position) : OwnStep(position - PrependedCount);
+        get => forked is null || position < forkedAt ? OwnStep(position)
+            : position - forkedAt < forked.Count ? forked[position - forkedAt]
+            : OwnStep(position - forked.Count);
     }
 
     /// <summary>Spaces that were changed, with the LSN of the change before.</summary>
@@ -41,39 +44,33 @@ internal sealed class CommitUndo
     internal long Epoch { get; private set; } = long.MaxValue;
 
     /// <summary>Logged rows that the replicaset shares.</summary>
-    internal int SharedRows { get; private set; }
+    internal int SharedRows => size.SharedRows;
 
     /// <summary>Logged rows of replica-local spaces.</summary>
-    internal int LocalRows { get; private set; }
+    internal int LocalRows => size.LocalRows;
 
     /// <summary>Bytes of the logged rows. A deleted row counts whole, although only its key is logged.</summary>
-    internal long LoggedBytes { get; private set; }
+    internal long LoggedBytes => size.Bytes;
+
+    private int ForkedCount => forked?.Count ?? 0;
 
     /// <summary>Notes that a row has replaced another. Either may be 0.</summary>
     internal void Add(Space space, nint old, nint row)
     {
         steps.Add(new Packed(old, row, PositionOf(space)));
-        if (!space.Def.IsTemporary)
-        {
-            LocalRows += space.Def.IsLocal ? 1 : 0;
-            SharedRows += space.Def.IsLocal ? 0 : 1;
-            LoggedBytes += RowArena.Length(row == 0 ? old : row);
-        }
+        size.Add(space, old, row);
     }
 
     internal void Add(SchemaStep change) => steps.Add(new Packed(0, 0, PositionOf(change)));
 
     /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
-    internal void EnsureCapacity(int count) => steps.EnsureCapacity(count - PrependedCount);
+    internal void EnsureCapacity(int count) => steps.EnsureCapacity(count - ForkedCount);
 
-    /// <summary>Takes over the record of the same commit's earlier steps, without copying either. It can be called once.</summary>
-    internal void Prepend(CommitUndo earlier)
+    /// <summary>Takes over the steps of the commit's one fork, without copying them.</summary>
+    internal void Add(ForkedSteps ofFork)
     {
-        Touched.AddRange(earlier.Touched);
-        (prepended, PrependedCount, PreviousLsn) = (earlier, earlier.Count, earlier.PreviousLsn);
-        SharedRows += earlier.SharedRows;
-        LocalRows += earlier.LocalRows;
-        LoggedBytes += earlier.LoggedBytes;
+        (forked, forkedAt) = (ofFork, steps.Count);
+        size.Add(ofFork.Size);
     }
 
     /// <summary>Notes the epoch in which the last step was applied.</summary>
@@ -87,10 +84,9 @@ internal sealed class CommitUndo
     {
         steps.Truncate(0);
         subjects.Clear();
-        prepended?.steps.Truncate(0);
-        (prepended, PrependedCount) = (null, 0);
+        forked?.Clear();
         Touched.Clear();
-        (SharedRows, LocalRows, LoggedBytes, Epoch) = (0, 0, 0, long.MaxValue);
+        (forked, size, Epoch) = (null, default, long.MaxValue);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

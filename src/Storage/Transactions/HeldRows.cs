@@ -6,17 +6,17 @@ namespace Picodata.Storage;
 /// The row locks of one transaction, as steps in the order in which it took them or made them stronger. Changed under the gate.
 ///
 /// A step is <em>listed</em> when <see cref="LockTable"/> has an entry for its lock. It is <em>private</em> when this list is the only
-/// record of the lock, which takes a fifth of the memory. Private steps are found by a chained hash table that grows one bucket at a
+/// record of the lock, which takes a seventh of the memory. Private steps are found by a chained hash table that grows one bucket at a
 /// time (linear hashing). All steps of one lock are listed, or all are private.
 /// </summary>
 internal sealed class HeldRows
 {
     /// <summary>Bytes of a private step with its bucket, rounded up.</summary>
-    public const int StepSize = 32;
+    public const int StepSize = 24;
 
     private const int End = -1;
 
-    private readonly ChunkedList<Step> steps = new();
+    private readonly LockSteps steps = new();
 
     /// <summary>The first step of each chain.</summary>
     private ChunkedList<int>? buckets;
@@ -35,8 +35,8 @@ internal sealed class HeldRows
     /// <param name="before">The mode that the transaction held until this step.</param>
     public bool IsListed(int position, out LockKey key, out RowLockMode before)
     {
-        ref readonly Step step = ref steps[position];
-        (key, before) = (step.Key, step.Before);
+        ref readonly LockSteps.Step step = ref steps[position];
+        (key, before) = (steps.KeyAt(position), step.Before);
         return step.PrivateMode == RowLockMode.None;
     }
 
@@ -44,7 +44,7 @@ internal sealed class HeldRows
     public int CountBefore(int writes)
     {
         int count = Count;
-        while (count > 0 && steps[count - 1].Writes >= writes)
+        while (count > 0 && steps.WritesAt(count - 1) >= writes)
         {
             count--;
         }
@@ -54,7 +54,7 @@ internal sealed class HeldRows
 
     public void AddListed(in LockKey key, RowLockMode before, int writes)
     {
-        steps.Add(new Step(key, before, writes));
+        steps.Add(key, before, RowLockMode.None, writes);
         ListedEnd = Count;
     }
 
@@ -66,7 +66,7 @@ internal sealed class HeldRows
             AddBucket();
         }
 
-        steps.Add(new Step(key, before, writes) { PrivateMode = mode });
+        steps.Add(key, before, mode, writes);
         Link(steps.Count - 1);
         PrivateCount++;
     }
@@ -77,8 +77,8 @@ internal sealed class HeldRows
         RowLockMode mode = RowLockMode.None;
         for (int position = PrivateCount == 0 ? End : BucketOf(key); position != End; position = steps[position].Next)
         {
-            ref readonly Step step = ref steps[position];
-            mode = step.PrivateMode > mode && step.Key == key ? step.PrivateMode : mode;
+            RowLockMode held = steps[position].PrivateMode;
+            mode = held > mode && steps.HasKey(position, key) ? held : mode;
         }
 
         return mode;
@@ -94,7 +94,7 @@ internal sealed class HeldRows
         {
             if (steps[position].PrivateMode != RowLockMode.None)
             {
-                Unlink(steps[position].Key, from: kept);
+                Unlink(steps.KeyAt(position), from: kept);
             }
         }
 
@@ -143,9 +143,8 @@ internal sealed class HeldRows
 
     private void Link(int position)
     {
-        ref Step step = ref steps[position];
-        ref int head = ref BucketOf(step.Key);
-        (step.Next, head) = (head, position);
+        ref int head = ref BucketOf(steps.KeyAt(position));
+        (steps[position].Next, head) = (head, position);
     }
 
     /// <summary>The steps of a lock from a position on stop being private.</summary>
@@ -154,8 +153,8 @@ internal sealed class HeldRows
         ref int link = ref BucketOf(key);
         while (link != End)
         {
-            ref Step step = ref steps[link];
-            if (link >= from && step.Key == key)
+            ref LockSteps.Step step = ref steps[link];
+            if (link >= from && steps.HasKey(link, key))
             {
                 ListedEnd = Math.Max(ListedEnd, link + 1);
                 (link, step.PrivateMode) = (step.Next, RowLockMode.None);
@@ -166,27 +165,5 @@ internal sealed class HeldRows
                 link = ref step.Next;
             }
         }
-    }
-
-    /// <summary>24 bytes.</summary>
-    private struct Step(LockKey key, RowLockMode before, int writes)
-    {
-        private readonly ulong hash = key.Hash;
-        private readonly uint space = key.Space;
-
-        /// <summary>How many writes the transaction had made.</summary>
-        public readonly int Writes = writes;
-
-        /// <summary>The next private step of the same bucket.</summary>
-        public int Next;
-
-        private readonly ushort index = (ushort)key.Index;
-
-        public readonly RowLockMode Before = before;
-
-        /// <summary>None for a listed step.</summary>
-        public RowLockMode PrivateMode;
-
-        public readonly LockKey Key => new(space, index, hash);
     }
 }

@@ -32,8 +32,8 @@ internal sealed record PendingChange(SchemaStep Step, bool WasPending, SpaceOver
 /// </summary>
 internal sealed class Journal
 {
-    private readonly ChunkedList<nint> rows = new();
     private readonly ChunkedList<Run> runs = new();
+    private ChunkedList<nint> rows = new();
 
     /// <summary>Where the search for a run begins. All readers walk the journal in order, forward or backward.</summary>
     private int lastRun;
@@ -105,9 +105,12 @@ internal sealed class Journal
         return last;
     }
 
+    /// <summary>Returns the rows by position, until the caller releases them. They outlive <see cref="Clear"/>.</summary>
+    public ChunkedList<nint> ShareRows() => rows.Share();
+
     public void Clear()
     {
-        rows.Truncate(0);
+        rows = rows.Release() ? rows : new ChunkedList<nint>();
         runs.Truncate(0);
         (changes, Counters, RowBytes) = (null, null, 0);
     }

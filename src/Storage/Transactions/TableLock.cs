@@ -97,8 +97,5 @@ internal sealed class LockWait(Transaction transaction, LockKey row, TableLock? 
 /// </summary>
 internal readonly record struct LockKey(uint Space, uint Index, ulong Hash)
 {
-    /// <summary>Only the low 16 bits count, which is what <see cref="HeldRows"/> keeps.</summary>
-    public uint Index { get; } = (ushort)Index;
-
     public override int GetHashCode() => (int)(Hash ^ (Hash >> 32)) ^ (int)((Space * 31) + Index);
 }

@@ -50,7 +50,8 @@ public sealed class CommitForkTests : IDisposable
     {
         var random = new Random(seed);
         Commit([.. Enumerable.Range(0, Keys).Where(_ => random.Next(4) < seed).Select(key => new Write(key, 0))]);
-        Write[] large = [.. Enumerable.Range(0, 2 * Count).Select(_ => Draw(random, 3 * random.Next(Keys / 6), deletions: seed - 1))];
+        HashSet<int> present = [.. model.Keys];
+        Write[] large = [.. Enumerable.Range(0, 2 * Count).Select(_ => Possible(Draw(random, 3 * random.Next(Keys / 6), seed - 1)))];
         Journal journal = JournalOf(large);
         List<(Transaction Reader, List<string> Rows)> readers = [];
         using (CommitFork fork = CommitFork.Build(world.Engine, journal, () => { })!)
@@ -77,6 +78,63 @@ public sealed class CommitForkTests : IDisposable
         Commit([.. Enumerable.Range(0, Count).Select(_ => Draw(random, random.Next(Keys), deletions: 1))]);
         Assert.All(readers, one => Assert.Equal(one.Rows, Rows(one.Reader, Table, index: 1)));
         readers.ForEach(one => one.Reader.Dispose());
+        AssertTableIsModel();
+
+        // a transaction deletes only rows that exist
+        Write Possible(Write write)
+        {
+            if (write.Value is null && present.Remove(write.Key))
+            {
+                return write;
+            }
+
+            present.Add(write.Key);
+            return write with { Value = write.Value ?? 0 };
+        }
+    }
+
+    [Fact]
+    public void A_journal_that_deletes_a_missing_row_is_applied_without_a_fork()
+    {
+        Write[] large = [.. Enumerable.Range(0, Count).Select(key => new Write(key, key == Count - 1 ? null : 1))];
+        Journal journal = JournalOf(large);
+        Assert.Null(CommitFork.Build(world.Engine, journal, () => { }));
+        FreeUnused(journal, isApplied: false);
+        Commit(large);
+        AssertTableIsModel();
+    }
+
+    /// <summary>The undo record reads the new rows from the journal's list, long after the transaction has cleared its journal.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fork_of_two_tables_is_logged_and_rolled_back_after_its_transaction_has_ended(bool isLost)
+    {
+        const int rows = 3 * Count;
+        const uint other = Table + 1;
+        world.CreateTable(other);
+        Commit([.. Enumerable.Range(0, rows).Select(key => new Write(key, 0))]);
+        world.Log.IsImmediate = false;
+        using (Transaction large = world.Begin())
+        {
+            for (int key = 0; key < rows; key++)
+            {
+                Done(key % 2 == 0 ? large.Delete(Table, Tuple(key)) : large.Update(Table, Tuple(key), Row(key, 1)));
+                Done(large.Insert(other, Row(key, 2)));
+            }
+
+            large.Commit();
+        }
+
+        world.Log.Lose(isLost ? 1 : 0);
+        world.Log.MakeDurable();
+        Assert.Equal(isLost ? 0 : rows, world.Rows(other).Count);
+        if (!isLost)
+        {
+            Enumerable.Range(0, rows).ToList().ForEach(key => Note(new Write(key, key % 2 == 0 ? null : 1)));
+            Assert.Equal(Enumerable.Range(0, 2 * rows).Select(i => Table + (uint)(i % 2)), world.Log.Commits[^1].Select(row => row.Space));
+        }
+
         AssertTableIsModel();
     }
 
