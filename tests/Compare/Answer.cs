@@ -30,6 +30,11 @@ internal sealed record Answer(string Head, List<string> Rows, string? SqlState =
         }
         catch (PgServerException error)
         {
+            if (statement.EndsWithRollback)
+            {
+                await server.QueryAsync("rollback", cancel);
+            }
+
             return new Answer(error.Message.Split('\n')[0], [], error.SqlState);
         }
     }

@@ -4,6 +4,9 @@ namespace Picodata.Compare;
 /// <param name="acceptedPath">A file of lines <c>NAME: reason</c>.</param>
 internal sealed class Judge(string acceptedPath)
 {
+    /// <summary>More statements in a row in a failed block are a mistake of the script: their equal errors compare nothing.</summary>
+    private const int MostSkipped = 2;
+
     private readonly ILookup<string, string> reasons = File.ReadLines(acceptedPath)
         .Where(line => !line.StartsWith('#'))
         .Select(line => line.Split(": ", 2))
@@ -20,6 +23,7 @@ internal sealed class Judge(string acceptedPath)
     /// <summary>A difference that a script accepts and that is gone is a fault too: the list says what is true.</summary>
     public async Task RunAsync(Sessions sessions, IEnumerable<Statement> script)
     {
+        int skipped = 0;
         foreach (IGrouping<string, Statement> choices in script.GroupBy(statement => statement.Place))
         {
             bool areEqual = true;
@@ -27,6 +31,11 @@ internal sealed class Judge(string acceptedPath)
             {
                 (Answer ours, Answer theirs) = await sessions.AskAsync(statement);
                 areEqual &= Compare(statement, ours, theirs);
+                if ((skipped = theirs.SqlState == "25P02" ? skipped + 1 : 0) == MostSkipped + 1)
+                {
+                    Differences++;
+                    Console.WriteLine($"{choices.Key}: the script is still in a failed block; roll that back");
+                }
             }
 
             if (areEqual && choices.First().Differs is { } name)

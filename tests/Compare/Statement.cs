@@ -14,6 +14,9 @@ internal sealed partial record Statement(string Sql, string Place)
 
     public bool IsCopyOut => CopyOut().IsMatch(Sql);
 
+    /// <summary>An error skips that rollback, and would leave all later statements in a failed block.</summary>
+    public bool EndsWithRollback => Sql.EndsWith("; rollback;", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>It has an ORDER BY outside of all brackets.</summary>
     public bool IsOrdered
     {
