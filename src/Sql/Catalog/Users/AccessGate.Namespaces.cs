@@ -35,9 +35,9 @@ internal sealed partial class AccessGate
     /// <summary>
     /// For a rename. The new name can hide another object from all who search the schema, and so run its owner's code as them.
     /// </summary>
-    /// <param name="isFunction">For other kinds, Picodata's ALTER is enough in the public that a cluster begins with.</param>
-    public void RequireNameIn(SchemaDef schema, AccessClass kind, bool isFunction = false) => Require(
-        schema.IsTemporary || (schema.Oid == CatalogOids.Public && !isFunction) || MayCreateIn(users, actor.Id, schema, kind),
+    /// <param name="isOfPicodata">Picodata has this kind of object, so its ALTER is enough in the first database's public.</param>
+    public void RequireNameIn(SchemaDef schema, AccessClass kind, bool isOfPicodata = false) => Require(
+        schema.IsTemporary || (isOfPicodata && schema.Oid == CatalogOids.Public) || MayCreateIn(users, actor.Id, schema, kind),
         AccessObject.Of(schema));
 
     public void RequireCreateSchema(DatabaseDef database) => Require(MayCreateSchema(database), AccessObject.Of(database));

@@ -27,7 +27,7 @@ internal sealed partial class AlterTable
         context.LockCatalog();
         if (statement.Kind == ObjectKind.Index || (context.Find(statement.Name) is null && context.Catalog.FindIndex(statement.Name.Schema, statement.Name.Name) is not null))
         {
-            RenameIndex(context, statement);
+            AlterIndex.Run(context, statement);
             return "ALTER " + kind;
         }
 
@@ -42,7 +42,7 @@ internal sealed partial class AlterTable
         context.Schema = relation is null ? context.Schema : context.Catalog.SchemaOf(relation);
         if (relation is not null && !context.Schema.IsSystem && statement.Actions.Any(action => action is RenameAction))
         {
-            context.Gate.RequireNameIn(context.Schema, AccessClass.Table);
+            context.Gate.RequireNameIn(context.Schema, AccessClass.Table, isOfPicodata: true);
         }
 
         switch (relation)
@@ -88,64 +88,6 @@ internal sealed partial class AlterTable
         : actions.All(action => action is RowSecurityAction) ? AccessCommand.ChangePolicies
         : actions.All(action => action is RenameAction) ? AccessCommand.Rename
         : AccessCommand.Alter;
-
-    private static void RenameIndex(DdlContext context, AlterTableStatement statement)
-    {
-        if (context.Catalog.FindIndex(statement.Name.Schema, statement.Name.Name) is not { } found)
-        {
-            if (!statement.IfExists)
-            {
-                throw new DbException(SqlStates.UndefinedTable, $"relation \"{statement.Name}\" does not exist", position: statement.Name.Position);
-            }
-
-            context.Notice(SqlStates.SuccessfulCompletion, $"relation \"{statement.Name}\" does not exist, skipping");
-            return;
-        }
-
-        context.Gate.Require(AccessCommand.RenameIndex, found.Table);
-        context.Schema = context.Catalog.SchemaOf(found.Table);
-        foreach (AlterAction action in statement.Actions)
-        {
-            if (action is RenameAction rename)
-            {
-                RenameIndex(context, found.Table, found.Index, rename.NewName);
-            }
-            else if (action is AttachAction attach)
-            {
-                PartitionIndexes.Attach(context, found.Table, found.Index, attach);
-            }
-            else if (action is SetParametersAction set)
-            {
-                StorageParameters.CheckIndex(set.IsReset ? [] : set.Parameters);
-                IndexDdl.SetParameters(context, found.Table, found.Index.Storage.Id, set.Parameters, set.IsReset);
-                context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Storage]);
-            }
-            else if (action is not (IgnoredAction { Column: null } or OwnerAction))
-            {
-                throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Name}\" is an index: this action does not apply to indexes", position: action.Position);
-            }
-        }
-    }
-
-    private static void RenameIndex(DdlContext context, TableDef table, TableIndex index, string newName)
-    {
-        context.CheckFree(newName);
-        if (index.IsBuilt)
-        {
-            context.PutIndex(index, newName, table.Columns);
-        }
-        else
-        {
-            IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { Definition = index.Definition with { UnbuiltName = newName } });
-        }
-
-        if (index.IsPrimary && table.PrimaryKeyName is not null)
-        {
-            context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PrimaryKeyName = newName });
-        }
-
-        context.AuditRename(CatalogKind.Index, index.Name, newName);
-    }
 
     private static void AlterView(DdlContext context, ViewDef view, AlterTableStatement statement)
     {
@@ -798,6 +740,6 @@ internal sealed partial class AlterTable
 
         TableIndex index = table.Indexes.FirstOrDefault(candidate => candidate.Name == rename.Constraint && (candidate.IsConstraint || candidate.IsPrimary))
             ?? throw new DbException(SqlStates.UndefinedObject, $"constraint \"{rename.Constraint}\" for table \"{table.Name}\" does not exist", position: rename.Position);
-        RenameIndex(context, table, index, rename.NewName);
+        AlterIndex.Rename(context, table, index, rename.NewName);
     }
 }

@@ -56,7 +56,7 @@ internal static class RoutineDdl
         string name = (statement.Action as RenameAction)?.NewName ?? throw new DbException(
             SqlStates.FeatureNotSupported, "this change is not supported for a procedure whose body is one INSERT, UPDATE or DELETE", hint: "use CREATE OR REPLACE PROCEDURE");
         context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
-        context.Gate.RequireNameIn(routine.Schema, AccessClass.Routine);
+        context.Gate.RequireNameIn(routine.Schema, AccessClass.Routine, isOfPicodata: true);
         if (context.Catalog.RoutineIn(routine.Schema.Oid, name) is not null)
         {
             throw new DbException(SqlStates.DuplicateFunction, $"procedure {name} already exists");

@@ -42,9 +42,9 @@ internal static class RelationGrants
     }
 
     /// <summary>Everybody can read PostgreSQL's catalogs. 0.2.0 accepts a REVOKE on them, so it gets a warning, not an error.</summary>
-    public static void WarnOfOpenCatalogs(UserStatementContext context, GrantStatement grant, UserEntry grantee)
+    public static void WarnOfOpenCatalogs(UserStatementContext context, GrantStatement grant)
     {
-        if (grant is not { IsRevoke: true, Kind: ObjectKind.Table } || grantee.Id != UserCatalog.Public)
+        if (grant is not { IsRevoke: true, Kind: ObjectKind.Table })
         {
             return;
         }

@@ -409,9 +409,9 @@ internal static class UserStatements
         foreach (GrantStatement ofKind in ByKind(context, grant))
         {
             string[] privileges = Stored(context, ofKind);
+            RelationGrants.WarnOfOpenCatalogs(context, ofKind);
             foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
-                RelationGrants.WarnOfOpenCatalogs(context, ofKind, grantee);
                 RelationGrants.ChangeColumns(context, ofKind, grantee);
 
                 // older members have no foreign keys, and know no such right

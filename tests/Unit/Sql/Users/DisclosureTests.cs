@@ -133,6 +133,7 @@ public sealed class DisclosureTests
     [Theory]
     [InlineData("revoke select on pg_proc, t, pg_stat_activity from public", 2)]
     [InlineData("revoke all on all tables in schema pg_catalog from public", 1)]
+    [InlineData("create role r; revoke select on pg_proc from r, public", 1)]
     [InlineData("revoke select on t from public", 0)]
     public async Task A_revoke_that_cannot_hide_a_catalog_warns(string sql, int warnings)
     {

@@ -22,7 +22,7 @@ internal static class FunctionChanges
             case RenameAction rename:
                 context.Gate.Require(AccessCommand.Rename, function.AsObject);
                 SchemaDef own = context.Catalog.FindSchema(function.SchemaOid)!;
-                context.Gate.RequireNameIn(own, AccessClass.Routine, isFunction: !function.IsProcedure);
+                context.Gate.RequireNameIn(own, AccessClass.Routine);
                 Move(context, function, own, DdlContext.NewName(new ObjectName([rename.NewName])));
                 context.AuditRename(function.Kind, function.Name, rename.NewName);
                 break;

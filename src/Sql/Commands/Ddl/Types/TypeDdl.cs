@@ -195,7 +195,9 @@ internal static class TypeDdl
         switch (action)
         {
             case RenameAction rename:
-                Move(context, type, context.Catalog.FindSchema(type.Row.SchemaOid)!, DdlContext.NewName(new ObjectName([rename.NewName])));
+                SchemaDef own = context.Catalog.FindSchema(type.Row.SchemaOid)!;
+                context.Gate.RequireNameIn(own, AccessClass.Type);
+                Move(context, type, own, DdlContext.NewName(new ObjectName([rename.NewName])));
                 context.AuditRename(CatalogKind.Enum, type.Name, rename.NewName);
                 break;
             case SetSchemaAction set:
