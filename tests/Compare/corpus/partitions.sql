@@ -283,6 +283,21 @@ drop function stamp() cascade;
 insert into ev values (1, 0), (2, 0) returning *;
 select count(*) from pg_trigger where tgname = 'mark';
 
+-- foreign keys of a partitioned table, switched in one partition
+create table sw_owner (id int primary key);
+create table sw (k int primary key, owner int references sw_owner) partition by list (k);
+create table sw_1 partition of sw for values in (1, 11);
+create table sw_2 partition of sw for values in (2, 3, 12) partition by list (k);
+create table sw_2a partition of sw_2 for values in (2, 12);
+create table sw_item (k int references sw on delete cascade on update cascade);
+insert into sw values (11, null), (12, null);
+insert into sw_item values (11), (12);
+begin; alter table {{sw|sw_1|sw_2|sw_2a}} disable trigger all; {{select 1|alter table sw enable trigger all|alter table sw_1 enable trigger all|alter table sw_2a enable trigger all}}; insert into {{sw values (1, 9)|sw values (2, 9)|sw_1 values (1, 9)}}; rollback;
+begin; alter table {{sw_1|sw_2}} disable trigger all; {{delete from sw|update sw set k = 1 where k = 11|update sw set k = 2 where k = 11}}; select * from sw_item order by 1; rollback;
+begin; alter table {{sw|sw_2}} disable trigger all; {{create table sw_2b partition of sw_2|create table sw_2b (k int primary key, owner int references sw_owner); alter table sw_2 attach partition sw_2b}} for values in (3); insert into sw values (3, 9); rollback;
+begin; alter table sw_1 disable trigger all; delete from sw_item; alter table sw detach partition sw_1; {{select 1|alter table sw_1 enable trigger all}}; insert into sw_1 values (1, 9); rollback;
+drop table sw_item, sw, sw_owner;
+
 -- the name of a deferrable constraint stands for those of all partitions
 create table late (a int, b int, constraint late_once unique (a, b) deferrable) partition by list (a);
 create table late_1 partition of late for values in (1) partition by list (b);

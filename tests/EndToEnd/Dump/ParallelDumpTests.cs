@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Dump;
 
-/// <summary>Exported snapshots and large objects on two replicasets, through an instance that is not the home.</summary>
+/// <summary>The options of pg_dump and pg_restore: exported snapshots on two replicasets, and disabled triggers.</summary>
 [Trait("peer", "postgres")]
 [Trait("speed", "slow")]
 public sealed class ParallelDumpTests : IDisposable
@@ -39,6 +39,26 @@ public sealed class ParallelDumpTests : IDisposable
         await RunAsync(copy, "pg_restore", "-j", "2", "--exit-on-error", "-d", "picodata", directory.Sub("dump"));
         Assert.Equal(before, await copy.ScalarAsync(State));
         Assert.NotEqual(before, await door.ScalarAsync(State));
+    }
+
+    /// <summary>The children are loaded before their parents, by the order of their names.</summary>
+    [Fact]
+    public async Task Rows_alone_are_restored_into_partitions_with_foreign_keys()
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await instance.ScalarAsync("""
+            CREATE TABLE node (id int PRIMARY KEY, parent int REFERENCES node) PARTITION BY RANGE (id);
+            CREATE TABLE node_a PARTITION OF node FOR VALUES FROM (100) TO (200);
+            CREATE TABLE node_b PARTITION OF node FOR VALUES FROM (0) TO (100);
+            INSERT INTO node SELECT g, g / 2 FROM generate_series(0, 199) g
+            """);
+        await RunAsync(instance, "pg_dump", "-Fc", "--data-only", "-f", directory.Sub("dump"));
+        await instance.ScalarAsync("TRUNCATE node");
+
+        await RunAsync(instance, "pg_restore", "-a", "--disable-triggers", "--exit-on-error", "-d", "picodata", directory.Sub("dump"));
+        Assert.Equal(200L, await instance.ScalarAsync("SELECT count(*) FROM node"));
+        Task orphan = instance.ScalarAsync("UPDATE node SET parent = 999 WHERE id = 150");
+        Assert.Equal("23503", (await Assert.ThrowsAsync<PostgresException>(() => orphan)).SqlState);
     }
 
     private static async Task RunAsync(InstanceProcess instance, string program, params string[] arguments)

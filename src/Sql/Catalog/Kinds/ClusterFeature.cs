@@ -83,6 +83,8 @@ public sealed record ClusterFeature(string Name, Version Since)
     /// <summary>An older member would fire a partition's copy of a trigger beside its origin.</summary>
     public static ClusterFeature TriggerCopies { get; } = new("enabling or disabling an inherited trigger in one partition", Releases.V030);
 
+    public static ClusterFeature KeySwitches { get; } = new("enabling or disabling foreign keys in one partition", Releases.V030);
+
     public static ClusterFeature SchemaChangesAtOwners { get; } = new("checking and filling rows at their owners", Releases.V030);
 
     public static ClusterFeature Placement { get; } = new("placing a database or schema at a replicaset", Releases.V030);

@@ -65,6 +65,9 @@ internal sealed class Partition
     /// <summary>Itself, its parent, and so on to the root.</summary>
     public IEnumerable<Partition> Upwards => Parent is null ? [this] : StackGuard.Checked(Parent).Upwards.Prepend(this);
 
+    /// <summary>Whether the root's foreign keys are switched off here. Null when each key says that itself.</summary>
+    public bool? AreKeysOff => Upwards.Select(above => above.Table.PartitionLink?.AreKeysOff).FirstOrDefault(areOff => areOff is not null);
+
     /// <summary>The table that statements reach by its name.</summary>
     public TableDef Reached => field ??= IsLeaf && !IsInRoot ? Store : ReachedTables.Routed(this);
 

@@ -30,29 +30,10 @@ internal sealed partial class AlterTable
                 ForeignKeyDdl.Replace(context, (FindForeignKey(alter.Constraint) ?? throw NoForeignKey(alter)) with { Deferral = alter.Deferral });
                 return true;
             case SwitchAllTriggersAction all:
-                SwitchKeys(isOff: !all.IsEnabled);
+                KeySwitches.Switch(context, table, isOff: !all.IsEnabled);
                 return false;
             default:
                 return false;
-        }
-    }
-
-    /// <summary>In PostgreSQL keys are triggers of the system on both tables. Nothing is checked when they are switched on again.</summary>
-    private void SwitchKeys(bool isOff)
-    {
-        KeyDependents.Lock(context, table);
-        foreach (ForeignKey key in table.ForeignKeys.Union(table.ReferringKeys))
-        {
-            if (context.User.Id != UserCatalog.Admin)
-            {
-                throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied: \"{key.Name}\" is a system trigger", hint: "only admin can switch foreign keys off and on");
-            }
-
-            ForeignKeyDdl.Replace(context, key with
-            {
-                IsOffAtChild = key.Space == table.SpaceId ? isOff : key.IsOffAtChild,
-                IsOffAtParent = key.ParentSpace == table.SpaceId ? isOff : key.IsOffAtParent,
-            });
         }
     }
 

@@ -22,6 +22,7 @@ internal static class ForeignKeyDdl
         TableDef child = context.Catalog.FindTableBySpace(space)!, parent = Referenced(context, written.Target);
         CheckPersistence(child, parent);
         PartitionForeignKeys.Check(child, parent, written.IsNotValid && !isNew);
+        KeySwitches.RefuseNewKey(KeySwitches.FindOff(context.Catalog, child) ?? KeySwitches.FindOff(context.Catalog, parent));
         int[] columns = Ordinals(child, written.Columns);
         var key = new ForeignKey(space, FreeId(child), NameOf(context, child, written), columns, parent.SpaceId, ParentColumns(parent, written.Target))
         {

@@ -107,6 +107,11 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
             return $"table {oldParent.StoredName} does not exist. To add it later: {add}";
         }
 
+        if ((DisabledIn(child, oldChild) ?? DisabledIn(parent, oldParent)) is { } disabled)
+        {
+            return $"the foreign keys of partition {disabled} are disabled. Enable its triggers, and then: {add}";
+        }
+
         ForeignKey key = isInside ? past with { Space = child.SpaceId, ParentSpace = parent.SpaceId } : past with
         {
             Space = child.SpaceId,
@@ -134,6 +139,10 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
     }
 
     private static string Sql(TableDef table) => Identifiers.Qualify(table.Schema, table.Name);
+
+    /// <summary>A restored tree comes back as it was, with its disabled partitions.</summary>
+    private string? DisabledIn(TableDef table, TableDef old) =>
+        places.IsRestored(old.Oid) ? null : KeySwitches.FindOff(context.Catalog, table);
 
     private TableDef Past(uint space) => places.Past.Catalog.FindTableBySpace(space)!;
 

@@ -10,10 +10,18 @@ internal sealed class KeyWatch
     private readonly Side[] own;
     private readonly Side[] referring;
 
+    /// <summary>The same keys for all leaves, because in PostgreSQL the root's triggers fire for a row that moves.</summary>
+    private readonly Side[] referringToRoot;
+
     private KeyWatch(TableDef table)
     {
-        own = [.. table.ForeignKeys.Where(key => !key.IsOffAtChild).Select(key => new Side(key, table, [.. key.Columns]))];
-        referring = [.. table.ReferringKeys.Where(key => !key.IsOffAtParent).Select(key => new Side(key, table, [.. key.ParentColumns]))];
+        bool? areOff = table.Partition?.AreKeysOff;
+        own = [.. table.ForeignKeys.Where(key => !IsOffAtChild(key)).Select(key => new Side(key, table, [.. key.Columns]))];
+        Side[] all = [.. table.ReferringKeys.Select(key => new Side(key, table, [.. key.ParentColumns]))];
+        referring = Array.FindAll(all, side => !(areOff ?? side.Key.IsOffAtParent));
+        referringToRoot = Array.FindAll(all, side => !side.Key.IsOffAtParent);
+
+        bool IsOffAtChild(ForeignKey key) => areOff is { } off && key.Space == table.Partition!.Root.Table.SpaceId ? off : key.IsOffAtChild;
     }
 
     /// <summary>Null for a table that no foreign key concerns.</summary>
@@ -54,14 +62,15 @@ internal sealed class KeyWatch
     }
 
     /// <summary>Notes a row that comes from another leaf, for the keys that refer to their root.</summary>
-    public void MovedFrom(KeyWatch from, ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    /// <param name="from">Null if that leaf has no keys. None refers to the root then.</param>
+    public void MovedFrom(KeyWatch? from, ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context)
     {
-        for (int i = 0; i < referring.Length; i++)
+        foreach ((Side source, Side target) in (from?.referringToRoot ?? []).Zip(referringToRoot))
         {
-            if (from.referring[i].ValuesOf(old) is var values && !RowEquality.HasNull(values))
+            if (source.ValuesOf(old) is var values && !RowEquality.HasNull(values))
             {
-                ForeignKey key = referring[i].Key;
-                context.NoteKey(key, KeyEvent.Updated, values, key.OnUpdate == KeyAction.Cascade ? referring[i].ValuesOf(tuple) : null);
+                ForeignKey key = target.Key;
+                context.NoteKey(key, KeyEvent.Updated, values, key.OnUpdate == KeyAction.Cascade ? target.ValuesOf(tuple) : null);
             }
         }
     }

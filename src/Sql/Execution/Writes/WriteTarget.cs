@@ -123,7 +123,7 @@ internal sealed class WriteTarget
     /// <summary>Notes a row that an UPDATE is about to move here from another leaf.</summary>
     public void NoteMoved(WriteTarget from, ReadOnlySpan<byte> old, Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
     {
-        keys?.MovedFrom(from.keys!, old, tuple, context);
+        keys?.MovedFrom(from.keys, old, tuple, context);
         NoteNew(row, tuple, context);
     }
 

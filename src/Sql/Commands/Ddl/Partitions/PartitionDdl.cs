@@ -170,10 +170,10 @@ internal static class PartitionDdl
         KeyDependents.RequireNoneWaiting(context, root, "ALTER TABLE");
         PartitionForeignKeys.RequireUnreferenced(context, Now(context, table));
         InheritedTriggers.Detach(context, Now(context, table));
-        table = Now(context, table).Table;
+        (table, bool? areKeysOff) = (Now(context, table).Table, Now(context, table).AreKeysOff);
         RowsInRoot.MoveOut(context, Now(context, table));
         Unlink(context, Now(context, table));
-        PartitionForeignKeys.Detached(context, root, table);
+        PartitionForeignKeys.Detached(context, root, table, areKeysOff);
         PartitionIndexes.Settle(context, table);
     }
 

@@ -39,6 +39,7 @@ internal static class PartitionForeignKeys
     /// <summary>The root's keys take the place of those like them that a new partition has; 23503 when its rows break one.</summary>
     public static void Attached(DdlContext context, Partition partition, bool hasRows)
     {
+        KeySwitches.RefuseNewKey(partition.Root.Table.HasKeys ? KeySwitches.FindOff(partition) : null);
         List<ForeignKey> unproved = hasRows ? [.. partition.Root.Table.ForeignKeys] : [];
         foreach ((ForeignKey own, ForeignKey inRoot) in partition.Table.ForeignKeys.Zip(ReachedTables.KeysIn(partition.Root, partition)))
         {
@@ -61,14 +62,22 @@ internal static class PartitionForeignKeys
         {
             ForeignKeyDdl.Prove(context, key, readsRows: true, PartitionDdl.Now(context, partition.Table));
         }
+
+        KeySwitches.Attached(context, PartitionDdl.Now(context, partition.Table));
     }
 
     /// <summary>A table that has left a tree keeps the root's keys as its own.</summary>
-    public static void Detached(DdlContext context, TableDef root, TableDef table)
+    /// <param name="areOff">Its <see cref="Partition.AreKeysOff"/> in the tree.</param>
+    public static void Detached(DdlContext context, TableDef root, TableDef table, bool? areOff)
     {
         foreach (ForeignKey key in root.ForeignKeys)
         {
-            ForeignKeyDdl.Copy(context, table.SpaceId, key with { Columns = InTable(key.Columns), SetColumns = InTable(key.SetColumns) });
+            ForeignKeyDdl.Copy(context, table.SpaceId, key with
+            {
+                Columns = InTable(key.Columns),
+                SetColumns = InTable(key.SetColumns),
+                IsOffAtChild = areOff ?? key.IsOffAtChild,
+            });
         }
 
         int[] InTable(IEnumerable<int> ordinals) => [.. ordinals.Select(ordinal => table.FindColumn(root.Columns[ordinal].Name))];

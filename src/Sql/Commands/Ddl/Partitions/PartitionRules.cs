@@ -15,13 +15,6 @@ internal static class PartitionRules
             throw new DbException(SqlStates.WrongObjectType, "cannot add column to a partition", position: action.Position);
         }
 
-        if (action is SwitchAllTriggersAction && partition.Root.Table.HasKeys)
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, "enabling or disabling the foreign keys of a partitioned table for one partition is not supported",
-                hint: "enable or disable them on the partitioned table, or SET session_replication_role = replica");
-        }
-
         Refuse(action, action switch
         {
             DropColumnAction drop when Has(table, drop.Column) => $"cannot drop inherited column \"{drop.Column}\"",
