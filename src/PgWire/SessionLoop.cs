@@ -354,6 +354,11 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
     private DbException Told(Exception error)
     {
+        if (error is OutOfMemoryException or { InnerException: OutOfMemoryException })
+        {
+            logger.LogWarning("session {ProcessId} gets 53200: an allocation has failed at the limit of the heap", session.ProcessId);
+        }
+
         switch (error)
         {
             case DbException known:

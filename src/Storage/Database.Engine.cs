@@ -30,8 +30,14 @@ public sealed partial class Database
     /// <summary>Bytes of rows and indexes in use, of <see cref="StorageOptions.MemtxMemory"/>.</summary>
     public long UsedMemory => Engine.UsedMemory;
 
+    /// <summary>Bytes that deleted rows have left between others. Only rows of their size can use them.</summary>
+    public long GapMemory => Engine.Room.Gaps;
+
+    /// <inheritdoc cref="RowRoom.HasManyGaps"/>
+    public bool HasManyGaps => Engine.Room.HasManyGaps;
+
     /// <summary>The error for full memory names this replicaset: the client may be connected to another one.</summary>
-    public void NameReplicaset(string name) => Engine.Replicaset = name;
+    public void NameReplicaset(string name) => Engine.Room.Replicaset = name;
 
     /// <summary>Begins a transaction; it costs nothing until it reads or writes.</summary>
     public Transaction BeginTransaction(IsolationLevel isolation, bool readOnly) => new(Engine, isolation, readOnly);

@@ -139,7 +139,7 @@ public sealed partial class Database : IAsyncDisposable
             StorageOptions now = options, next = change(now);
             if (next.Directory != now.Directory || (next.WalMode == WalMode.None) != (now.WalMode == WalMode.None) || next.MaxTupleSize != now.MaxTupleSize)
                 throw new ArgumentException("the directory, whether the log is enabled, and the maximum tuple size cannot change while the instance runs", nameof(change));
-            Engine.MemoryLimit = next.MemtxMemory;
+            Engine.Room.Limit = next.MemtxMemory;
             environment.OnRowLimit?.Invoke(next.MemtxMemory);
             options = next;
         }
@@ -197,7 +197,11 @@ public sealed partial class Database : IAsyncDisposable
         {
             ReceivedSnapshot.FinishInterrupted(environment, options.Directory);
             var report = new RecoveryReport(options.ForceRecovery, environment.Log);
-            engine = new Engine(options.MemtxMemory, options.MaxTupleSize) { SystemMemory = options.SystemMemory, WorkMemory = environment.WorkMemory };
+            engine = new Engine(options.MemtxMemory, options.MaxTupleSize)
+            {
+                Room = { SystemMemory = options.SystemMemory, GapMemory = environment.WorkMemory.Limit / 2 },
+                WorkMemory = environment.WorkMemory,
+            };
             InstanceDirectory directory = InstanceDirectory.Read(files, options.Directory, report);
             RecoveredState state = directory.NewestSnapshot() is { } snapshot
                 ? new DirectoryRecovery(engine, options, environment, report, cancel).Run(directory, snapshot)

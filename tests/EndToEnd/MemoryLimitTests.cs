@@ -40,6 +40,7 @@ public sealed class MemoryLimitTests : IDisposable
         refused = await Assert.ThrowsAsync<PostgresException>(() => instance.ScalarAsync(
             $"SELECT num_nulls(ARRAY[{values}]) FROM (SELECT repeat('x', 400000) || random() AS x OFFSET 0) s"));
         Assert.Contains("the values of running statements", refused.MessageText, StringComparison.Ordinal);
+        await Poll.UntilAsync(() => instance.LogLines().Any(line => line.Contains("get 53200", StringComparison.Ordinal)), "it is logged");
         RequireUnderLimit(instance);
 
         // The log now has several large transactions in a row.
@@ -47,6 +48,44 @@ public sealed class MemoryLimitTests : IDisposable
         await instance.StartAgainAsync();
         Assert.Equal(700_005L, await instance.ScalarAsync("SELECT count(*) + (SELECT min(a) FROM wide) FROM thin"));
         RequireUnderLimit(instance);
+    }
+
+    /// <summary>Each round leaves a few rows in all its slabs, and the next one has rows of another size.</summary>
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task The_gaps_of_deleted_rows_stay_under_the_limit_and_a_restart_closes_them()
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", $"{Limit}M");
+        await instance.ScalarAsync("CREATE TABLE t (width int, id int, s text, PRIMARY KEY (width, id))");
+        int width = 3000;
+        async Task RoundAsync()
+        {
+            for (int part = 0; part < 4; part++)
+            {
+                await instance.ScalarAsync(
+                    $"INSERT INTO t SELECT {width}, g * 4 + {part}, repeat('x', {width}) FROM generate_series(1, 20000000 / {width}) g");
+            }
+
+            await instance.ScalarAsync($"DELETE FROM t WHERE width = {width} AND id / 4 % 20 <> 0");
+        }
+
+        PostgresException refused = await Assert.ThrowsAsync<PostgresException>(async () =>
+        {
+            for (; width < 15_000; width += width / 4)
+            {
+                await RoundAsync();
+            }
+        });
+        Assert.Equal("53200", refused.SqlState);
+        Assert.Contains("closes the gaps", refused.Hint, StringComparison.Ordinal);
+        RequireUnderLimit(instance);
+
+        await Cluster.ScenarioCluster.UntilSaysAsync(instance, "MiB of gaps", "status");
+        await Poll.UntilAsync(() => Directory.GetFiles(instance.Directory, "*.snap").Length > 1, "a snapshot is written", seconds: 60);
+        Assert.Equal(0, await instance.StopAsync());
+        await instance.StartAgainAsync();
+        await instance.ScalarAsync($"DELETE FROM t WHERE width = {width}");
+        await RoundAsync();
     }
 
     [Fact]

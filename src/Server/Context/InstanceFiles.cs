@@ -54,7 +54,7 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
 
     public string Directory => config.InstanceDir;
 
-    public ProcessMemory Memory { get; } = new(config.Memory);
+    public ProcessMemory Memory { get; } = new(config.Memory, loggers.CreateLogger("Instance"));
 
     /// <summary>What storage reaches the world with.</summary>
     public StorageEnvironment Environment => field ??= new StorageEnvironment(

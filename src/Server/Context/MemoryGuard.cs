@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 
 namespace Picodata.Server;
@@ -24,6 +26,8 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
     /// <summary>Limits a request's wait. The last attempt is left to a sixteenth of a burst.</summary>
     private const int MostAttempts = 5;
 
+    private const long WarningMilliseconds = 60_000;
+
     private readonly Lock collecting = new();
     private volatile bool hasOversizedRows = budget.HasOversizedRows;
     private long announced, expectedUntil, admittedUntil, admittedUntilTime, allocatedAtCollection;
@@ -31,7 +35,7 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
     /// <summary>The smallest resident size that was seen since the last collection.</summary>
     private long lowest;
 
-    private long collections, lastDuration;
+    private long collections, lastDuration, nextWarning;
 
     /// <summary>0 unless a request was refused since the last collection.</summary>
     private long restsUntil;
@@ -46,6 +50,8 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
 
     /// <summary>The number of statements that could run at the same time. The guard keeps room for each to begin.</summary>
     public Func<int> PossibleStatements { get; set; } = static () => 0;
+
+    public ILogger Log { get; init; } = NullLogger.Instance;
 
     /// <summary>Follows <c>ALTER SYSTEM SET memtx_memory</c>.</summary>
     public void SetRowLimit(long bytes) => hasOversizedRows = (budget with { Rows = bytes }).HasOversizedRows;
@@ -94,6 +100,7 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
                 maySpare = !isSpared;
                 if (!isSpared)
                 {
+                    WarnOfRefusal();
                     return false;
                 }
             }
@@ -124,6 +131,18 @@ internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMem
         }
 
         return fits || Fits(heap.Resident, bytes + Margin);
+    }
+
+    private void WarnOfRefusal()
+    {
+        if (heap.Milliseconds >= nextWarning)
+        {
+            nextWarning = heap.Milliseconds + WarningMilliseconds;
+            Log.LogWarning(
+                "statements get 53200: the process has {Resident} MiB of its {Limit}, and {Heap} MiB of that are values and sessions; "
+                    + "look for large statements in pg_stat_activity, or raise instance.memory_limit",
+                heap.Resident >> 20, budget.Limit >> 20, heap.Size >> 20);
+        }
     }
 
     private long Announce(long bytes) => Interlocked.Add(ref announced, bytes) + heap.Allocated;

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Picodata.Core;
 
 namespace Picodata.Server;
@@ -5,9 +6,9 @@ namespace Picodata.Server;
 /// <summary>The shares of a <see cref="MemoryBudget"/>, and the guard for the memory that they do not count. Thread-safe.</summary>
 internal sealed class ProcessMemory
 {
-    public ProcessMemory(MemoryBudget budget)
+    public ProcessMemory(MemoryBudget budget, ILogger log)
     {
-        Guard = new MemoryGuard(budget, new RuntimeHeap());
+        Guard = new MemoryGuard(budget, new RuntimeHeap()) { Log = log };
         Work = new MemoryShare("this instance", budget.Work)
         {
             Holds = "open transactions and statements",

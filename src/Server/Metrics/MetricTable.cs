@@ -88,6 +88,7 @@ internal static class MetricTable
         [
             Gauge("pico_memtx_used_bytes", None, "Memory of rows and indexes"),
             Gauge("pico_memtx_limit_bytes", None, "Memory limit for rows and indexes"),
+            Gauge("pico_memtx_gap_bytes", None, "Memory that deleted rows have left between others; a restart frees it"),
             Gauge("pico_table_len", Instance, "Rows of a user's table on this instance; table_kind is user or temporary", "table", "table_name", "table_kind", "engine"),
             Gauge("pico_table_size_bytes", Instance, "Bytes of the rows and indexes of a user's table on this instance", "table", "table_name", "table_kind", "engine"),
             Gauge("pico_table_unspread", None, "1 for a table that cannot be spread in a sharded cluster; shown by the home's primary",

@@ -71,6 +71,7 @@ internal static class StorageGauges
         (long used, StorageOptions options) = (database.UsedMemory, database.Options);
         scrape.Set("pico_memtx_used_bytes", used);
         scrape.Set("pico_memtx_limit_bytes", options.MemtxMemory);
+        scrape.Set("pico_memtx_gap_bytes", database.GapMemory);
         scrape.Set("tnt_info_memory_data", rows);
         scrape.Set("tnt_info_memory_index", indexes);
         scrape.Set("tnt_slab_items_used", rows);

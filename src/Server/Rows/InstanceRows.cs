@@ -174,7 +174,9 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
     private static string? MemoryTrouble(Database? database) =>
         database is not null && 100.0 * database.UsedMemory / database.Options.MemtxMemory is >= 90 and var percent
             ? $"memtx_memory is {percent:F0} % full: delete rows, raise it, or move buckets to other replicasets"
-            : null;
+        : database is { HasManyGaps: true }
+            ? $"deleted rows have left {database.GapMemory >> 20} MiB of gaps, which may soon fail writes: restart the instance"
+        : null;
 
     /// <summary>Takes over the catalog's word about the own replicaset.</summary>
     public async Task FollowReignsAsync(CancellationToken cancel)

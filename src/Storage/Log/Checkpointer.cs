@@ -129,16 +129,18 @@ internal sealed class Checkpointer : IAsyncDisposable
             return false;
         // instances that were started together should not checkpoint together
         TimeSpan interval = now.CheckpointInterval * (1 + (jitter * 0.1));
-        return (now.CheckpointInterval > TimeSpan.Zero && environment.Time.GetElapsedTime(lastTime) >= interval)
-            || pipeline.BytesWritten - bytesAtLast >= now.CheckpointWalThreshold;
+        return (now.CheckpointInterval > TimeSpan.Zero && environment.Time.GetElapsedTime(lastTime) >= interval) || IsDueBySize();
     }
+
+    private bool IsDueBySize() => pipeline.BytesWritten - bytesAtLast >= options().CheckpointWalThreshold || engine.Room.WantsSnapshot();
 
     private void Attempt(List<TaskCompletionSource<long>> asked)
     {
         try
         {
-            bool isByTime = asked.Count == 0 && pipeline.BytesWritten - bytesAtLast < options().CheckpointWalThreshold;
-            long before = Written, number = Write(stopping.Token, paced: true);
+            bool isByTime = asked.Count == 0 && !IsDueBySize();
+            long before = Written, gaps = engine.Room.Gaps, number = Write(stopping.Token, paced: true);
+            engine.Room.NoteSnapshot(gaps);
             WrittenByTime += isByTime ? Written - before : 0;
             Remove();
             asked.ForEach(request => request.TrySetResult(number));

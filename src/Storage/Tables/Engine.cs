@@ -35,7 +35,6 @@ internal sealed partial class Engine : IDisposable
     private long generation;
     private long releasedSteps;
     private long holderSequence;
-    private long memoryLimit;
     private Catalog catalog;
     private ICommitLog? log;
 
@@ -43,7 +42,7 @@ internal sealed partial class Engine : IDisposable
     /// <param name="maxTupleSize">Largest row in bytes.</param>
     public Engine(long memoryLimit, int maxTupleSize)
     {
-        this.memoryLimit = memoryLimit;
+        Room = new RowRoom(Arena, FreeReplaced) { Limit = memoryLimit };
         this.maxTupleSize = maxTupleSize;
         epochs = new Epochs(Arena);
         Alteration = new SpaceAlteration(Arena, new PrivateVersions(Arena));
@@ -55,21 +54,10 @@ internal sealed partial class Engine : IDisposable
     /// <summary>The one engine lock: all changes of committed state happen under it. Never held while waiting for anything.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>Live: bytes of rows and indexes that writes may use.</summary>
-    public long MemoryLimit
-    {
-        get => Volatile.Read(ref memoryLimit);
-        set => Volatile.Write(ref memoryLimit, value);
-    }
-
-    /// <summary>Bytes that system tables may use when users have taken all of <see cref="MemoryLimit"/>: without them nobody could drop a table, or hear of the cluster.</summary>
-    public long SystemMemory { get; init; }
+    public RowRoom Room { get; }
 
     /// <inheritdoc cref="StorageEnvironment.WorkMemory"/>
     public MemoryShare WorkMemory { get; init; } = MemoryShare.Free;
-
-    /// <inheritdoc cref="Database.NameReplicaset"/>
-    public string? Replicaset { get; set; }
 
     /// <summary>Bytes of rows and indexes in use.</summary>
     public long UsedMemory => Arena.UsedBytes;
@@ -296,7 +284,8 @@ internal sealed partial class Engine : IDisposable
     }
 
     /// <summary>Throws 53200 when a row of this length does not fit any more, 54000 when it is too long.</summary>
-    internal void CheckRoom(uint spaceId, int length)
+    /// <param name="writer">Null for the record of a prepared part. That and the commit of a prepared transaction need no gap.</param>
+    internal void CheckRoom(uint spaceId, int length, Transaction? writer = null)
     {
         if (length > maxTupleSize)
         {
@@ -306,29 +295,18 @@ internal sealed partial class Engine : IDisposable
                 hint: "memtx.max_tuple_size sets the limit");
         }
 
-        CheckRoomFor(spaceId, RowArena.BlockSize(length));
+        int size = RowArena.BlockSize(length);
+        Room.Require(spaceId, size);
+        if (spaceId >= SystemSpaces.FirstUserSpace && writer is { IsUnderOthersLocks: false, RowLockUse: not RowLockUse.Seize })
+        {
+            Room.RequireGap(size);
+        }
     }
 
-    /// <summary>Throws 53200 when so many bytes of the arena do not fit any more.</summary>
-    internal void CheckRoomFor(uint spaceId, long bytes)
+    private void FreeReplaced()
     {
-        bool isSystem = spaceId < SystemSpaces.FirstUserSpace;
-        long limit = isSystem ? MemoryLimit + Math.Min(SystemMemory, long.MaxValue - MemoryLimit) : MemoryLimit;
-        if (Arena.UsedBytes + bytes <= limit)
-        {
-            return;
-        }
-
         DrainReleased(int.MaxValue);
         epochs.FreeDropped();
-        if (Arena.UsedBytes + bytes > limit)
-        {
-            throw new DbException(
-                SqlStates.OutOfMemory,
-                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}"
-                    + (Replicaset is null ? "" : $" at replicaset {Replicaset}"),
-                hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "update fewer rows in one transaction, delete rows, or raise memtx_memory, whose default follows --memory-limit");
-        }
     }
 
     private void Open(ReadView view)

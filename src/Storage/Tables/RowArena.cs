@@ -37,6 +37,7 @@ internal sealed unsafe class RowArena : IDisposable
     private readonly HashSet<nint> slabs = [];
     private readonly HashSet<nint> large = [];
     private long usedBytes;
+    private long touchedBytes;
     private int readers;
     private bool disposed;
 
@@ -44,6 +45,9 @@ internal sealed unsafe class RowArena : IDisposable
 
     /// <summary>Bytes in use, rounding included.</summary>
     public long UsedBytes => Volatile.Read(ref usedBytes);
+
+    /// <summary>Bytes that are in use, and the gaps that freed blocks have left in slabs. All of them are resident.</summary>
+    public long TouchedBytes => Volatile.Read(ref touchedBytes);
 
     /// <summary>Bytes taken from the system for slabs and large blocks' count, for statistics.</summary>
     public long SlabBytes
@@ -78,6 +82,17 @@ internal sealed unsafe class RowArena : IDisposable
 
     public static void SetBirth(nint row, long epoch) => ((uint*)(row & ~7))[1] = (uint)(epoch >> 12);
 
+    /// <summary>True when a block of this size would fill a gap.</summary>
+    public bool HasGapFor(int size)
+    {
+        lock (gate)
+        {
+            // Only the last slab of a list can lack gaps: a slab is added to an empty list, and the others go in front of it.
+            Slab* slab = size <= MaxBlock ? open[ClassOf[(size + 7) >> 3]] : null;
+            return slab != null && slab->FreeList != null;
+        }
+    }
+
     public nint AllocateRow(ReadOnlySpan<byte> tuple)
     {
         byte* block = Allocate(tuple.Length + RowHeader);
@@ -104,6 +119,7 @@ internal sealed unsafe class RowArena : IDisposable
             if (size > MaxBlock)
             {
                 usedBytes -= size;
+                touchedBytes -= size;
                 large.Remove((nint)block);
                 NativeMemory.Free(block);
             }
@@ -151,6 +167,7 @@ internal sealed unsafe class RowArena : IDisposable
         byte* block = (byte*)NativeMemory.Alloc((nuint)size);
         large.Add((nint)block);
         usedBytes += size;
+        touchedBytes += size;
         return block;
     }
 
@@ -172,6 +189,7 @@ internal sealed unsafe class RowArena : IDisposable
         {
             block = (byte*)slab + slab->Fresh;
             slab->Fresh += slab->BlockSize;
+            touchedBytes += slab->BlockSize;
         }
 
         slab->Used++;
@@ -200,6 +218,7 @@ internal sealed unsafe class RowArena : IDisposable
         if (slab->Used == 0 && (slab->Next != null || slab->Previous != null))
         {
             Unlink(slab);
+            touchedBytes -= slab->Fresh - SlabHeader;
             slabs.Remove((nint)slab);
             NativeMemory.AlignedFree(slab);
         }
@@ -264,7 +283,7 @@ internal sealed unsafe class RowArena : IDisposable
             slabs.Clear();
             large.Clear();
             Array.Clear(open);
-            usedBytes = 0;
+            usedBytes = touchedBytes = 0;
         }
     }
 

@@ -11,7 +11,7 @@ namespace Picodata.Storage;
 /// </summary>
 internal sealed class HeldRows
 {
-    /// <summary>Bytes of a private step with its bucket, rounded up.</summary>
+    /// <summary>Bytes of a private step with its bucket, and with a typical share of its group.</summary>
     public const int StepSize = 24;
 
     private const int End = -1;

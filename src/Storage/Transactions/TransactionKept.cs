@@ -131,7 +131,7 @@ public sealed unsafe partial class Transaction
             }
 
             // the rows stand for those of users, and do not get the room that is kept for system tables
-            engine.CheckRoomFor(SystemSpaces.FirstUserSpace, rows.Sum(row => (long)RowArena.BlockSize(row.Tuple.Length)));
+            engine.Room.Require(SystemSpaces.FirstUserSpace, rows.Sum(row => (long)RowArena.BlockSize(row.Tuple.Length)));
             return engine.CommitForeign(rows);
         }
     }

@@ -97,7 +97,7 @@ public sealed unsafe partial class Transaction
 
         Space space = overlay.Space;
         space.Format.Check(tuple);
-        engine.CheckRoom(spaceId, tuple.Length);
+        engine.CheckRoom(spaceId, tuple.Length, this);
         fixed (byte* data = tuple)
         {
             WriteResult result = LockNewPrimary(overlay, data);
@@ -124,7 +124,7 @@ public sealed unsafe partial class Transaction
 
         Space space = overlay.Space;
         space.Format.Check(newTuple);
-        engine.CheckRoom(spaceId, newTuple.Length);
+        engine.CheckRoom(spaceId, newTuple.Length, this);
         fixed (byte* key = oldPrimaryKey, data = newTuple)
         {
             byte* first = FullKey(space, oldPrimaryKey, key, out Probe probe);

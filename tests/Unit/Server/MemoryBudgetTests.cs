@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Server;
 using Xunit;
@@ -28,7 +29,8 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void Transactions_and_clients_share_the_work_memory()
     {
-        var memory = new ProcessMemory(new MemoryBudget(Limit: long.MaxValue, Rows: 0, Work: 100 << 20, Clients: 50 << 20));
+        var memory = new ProcessMemory(
+            new MemoryBudget(Limit: long.MaxValue, Rows: 0, Work: 100 << 20, Clients: 50 << 20), NullLogger.Instance);
         memory.Work.Take(60 << 20);
         DbException refused = Assert.Throws<DbException>(() => memory.Clients.Take(45 << 20));
         Assert.Equal("out of memory: open transactions and statements of this instance would take more than 100 MB", refused.Message);

@@ -18,7 +18,7 @@ public sealed class ReleasedMemoryTests
         using PgClient client = await bench.ConnectAsync();
         await client.QueryAsync("CREATE TABLE t (id INT PRIMARY KEY, v INT, filler TEXT); INSERT INTO t SELECT i, 0, repeat('x', 60) FROM generate_series(1, 20000) AS g(i)", default);
         long alone = bench.Database.UsedMemory;
-        bench.Database.Engine.MemoryLimit = 5 * alone;
+        bench.Database.Engine.Room.Limit = 5 * alone;
         for (int round = 1; round <= 40; round++)
         {
             await client.QueryAsync($"UPDATE t SET v = {round}", default);
