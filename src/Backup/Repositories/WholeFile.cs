@@ -58,7 +58,7 @@ internal static class WholeFile
     {
         if (BackupPath.Parent(path) is { Length: > 0 } parent && !files.DirectoryExists(path))
         {
-            CreateDirectory(files, parent);
+            CreateDirectory(files, StackGuard.Checked(parent));
             files.CreateDirectory(path);
             files.SyncDirectory(parent);
         }

@@ -8,19 +8,13 @@ namespace Picodata.PluginHost;
 /// <summary>Reads YAML as JSON, which is the form of a plugin's configuration.</summary>
 public static class YamlValues
 {
-    /// <summary>Aliases can make a small file describe an endless or a huge value.</summary>
-    private const int MostLevels = 32, MostValues = 100_000;
-
     /// <summary>Throws <see cref="InvalidDataException"/> unless the text is one mapping.</summary>
     public static JsonObject ReadMapping(byte[] file)
     {
         try
         {
-            var stream = new YamlStream();
-            stream.Load(new StringReader(PluginPackage.TextOf(file)));
-            int values = 0;
-            return stream.Documents is [{ RootNode: YamlMappingNode root }]
-                ? (JsonObject)Convert(root, 0, ref values)!
+            return BoundedYaml.Load(PluginPackage.TextOf(file)).Documents is [{ RootNode: YamlMappingNode root }]
+                ? (JsonObject)Convert(root)!
                 : throw new InvalidDataException("expected one mapping of keys to values");
         }
         catch (YamlException wrong)
@@ -33,20 +27,15 @@ public static class YamlValues
         }
     }
 
-    private static JsonNode? Convert(YamlNode node, int level, ref int values)
+    private static JsonNode? Convert(YamlNode node)
     {
-        if (level > MostLevels || ++values > MostValues)
-        {
-            throw new InvalidDataException($"line {node.Start.Line}: more than {MostLevels} levels or {MostValues} values");
-        }
-
         switch (node)
         {
             case YamlMappingNode mapping:
                 var members = new JsonObject();
                 foreach ((YamlNode key, YamlNode value) in mapping.Children)
                 {
-                    members.Add(key.ToString(), Convert(value, level + 1, ref values));
+                    members.Add(key.ToString(), Convert(value));
                 }
 
                 return members;
@@ -54,7 +43,7 @@ public static class YamlValues
                 var items = new JsonArray();
                 foreach (YamlNode item in sequence.Children)
                 {
-                    items.Add(Convert(item, level + 1, ref values));
+                    items.Add(Convert(item));
                 }
 
                 return items;

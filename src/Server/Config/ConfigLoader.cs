@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Picodata.PluginHost;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -125,10 +126,10 @@ internal sealed class ConfigLoader
             throw new ConfigException($"error in '{file}' line {pasted + 1}: the line contains a no-break space, perhaps copied from a web page; YAML needs plain spaces");
         }
 
-        var stream = new YamlStream();
+        YamlStream stream;
         try
         {
-            stream.Load(new StringReader(text));
+            stream = BoundedYaml.Load(text);
         }
         catch (YamlException problem)
         {
@@ -296,10 +297,10 @@ internal sealed class ConfigLoader
             }
 
             string path = item[..equals].Trim();
-            var stream = new YamlStream();
+            YamlStream stream;
             try
             {
-                stream.Load(new StringReader(item[(equals + 1)..]));
+                stream = BoundedYaml.Load(item[(equals + 1)..]);
             }
             catch (YamlException problem)
             {

@@ -1,3 +1,4 @@
+using Picodata.PluginHost;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -46,10 +47,10 @@ internal static class ConfigYaml
     /// <summary>The single values of such a file by their dotted paths. Throws <see cref="ConfigException"/> if it is not YAML.</summary>
     public static IReadOnlyDictionary<string, string> Flatten(string text)
     {
-        var stream = new YamlStream();
+        YamlStream stream;
         try
         {
-            stream.Load(new StringReader(text));
+            stream = BoundedYaml.Load(text);
         }
         catch (Exception wrong) when (wrong is YamlException or InvalidOperationException)
         {

@@ -1,4 +1,5 @@
 using Picodata.Backup;
+using Picodata.PluginHost;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -23,10 +24,10 @@ internal sealed record ConfiguredMember(string? Name, string? Address, IReadOnly
     /// <summary>From a configuration as a backup has it; null when it cannot be read.</summary>
     public static ConfiguredMember? Parse(string yaml)
     {
-        var stream = new YamlStream();
+        YamlStream stream;
         try
         {
-            stream.Load(new StringReader(yaml));
+            stream = BoundedYaml.Load(yaml);
         }
         catch (YamlException)
         {

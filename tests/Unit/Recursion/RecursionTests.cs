@@ -9,15 +9,18 @@ namespace Picodata.Unit.Recursion;
 /// </summary>
 public sealed class RecursionTests
 {
-    private static readonly string[] Assemblies = ["Core", "Storage", "Sql", "PgWire", "Sharding"];
+    private static readonly string[] Assemblies =
+    [
+        "Picodata.Core", "Picodata.Storage", "Picodata.Sql", "Picodata.PgWire", "Picodata.Sharding", "Picodata.Replication",
+        "Picodata.Cluster", "Picodata.Backup", "Picodata.PluginApi", "Picodata.PluginHost", "picodata",
+    ];
 
     [Fact]
     public void Every_cycle_of_calls_checks_the_stack_or_has_a_known_bound()
     {
         using var resolver = new DefaultAssemblyResolver();
         resolver.AddSearchDirectory(AppContext.BaseDirectory);
-        var graph =
-            new CallGraph(Assemblies.Select(name => resolver.Resolve(new AssemblyNameReference($"Picodata.{name}", null)).MainModule));
+        var graph = new CallGraph(Assemblies.Select(name => resolver.Resolve(new AssemblyNameReference(name, null)).MainModule));
         HashSet<string> bounded =
         [
             .. File.ReadLines(SqlReference.Beside("../Recursion/bounded.txt")).Where(line => line.Length > 0 && line[0] != '#'),
@@ -40,7 +43,8 @@ public sealed class RecursionTests
     {
         for (TypeReference type = method.DeclaringType; IsOwn(type); type = type.Resolve().BaseType)
         {
-            yield return $"{type.Name}.{method.Name}";
+            // The compiler names a local function <Outer>g__Name|1_0.
+            yield return $"{type.Name}.{method.Name.Split("g__")[^1].Split('|')[0]}";
             yield return $"{type.Name}.*";
         }
     }
