@@ -10,6 +10,7 @@ namespace Picodata.Cluster;
 /// L2 With <c>survive: KEY</c>: every member has to have KEY with a value of its own; among the replicasets that lack such a member the one whose members
 ///    share the fewest other values, then the first by name.
 /// L3 Members that are offline count; membership is never changed afterwards.
+/// L4 Unlike in Picodata, a replicaset that was drained gets a member only when no other can.
 /// </summary>
 public static class Placement
 {
@@ -18,7 +19,7 @@ public static class Placement
     {
         TierOptions options = model.OptionsOf(tier.Name);
         ReplicasetRow? best = null;
-        int fewest = int.MaxValue;
+        (bool IsDrained, int Shared) lowest = (true, int.MaxValue);
         foreach (ReplicasetRow candidate in model.Replicasets.Values.Where(row => row.Tier == tier.Name && row.IsLive))
         {
             InstanceRow[] members = [.. model.MembersOf(candidate.Name)];
@@ -28,9 +29,10 @@ public static class Placement
             }
 
             int shared = members.SelectMany(member => member.FailureDomain.SharedWith(domain)).Distinct(StringComparer.Ordinal).Count();
-            if (shared < fewest)
+            (bool, int) rank = (candidate is { IsWeightByUser: true, Weight: 0 } && !model.HoldsRows(candidate.Name), shared);
+            if (rank.CompareTo(lowest) < 0)
             {
-                (best, fewest) = (candidate, shared);
+                (best, lowest) = (candidate, rank);
             }
         }
 

@@ -19,6 +19,20 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
+    public void After_the_factor_is_raised_a_drained_replicaset_is_filled_last()
+    {
+        var builder = new ClusterBuilder(replicationFactor: 1);
+        Enumerable.Range(1, 3).ToList().ForEach(number => builder.Join(number));
+        builder.Apply(new ProposalBuilder(builder.Model)
+            .Put(builder.Model.Tiers["default"] with { ReplicationFactor = 2 })
+            .Put(builder.Model.Replicasets["default_1"] with { Weight = 0, IsWeightByUser = true })
+            .Put(builder.Model.Replicasets["default_2"] with { Weight = 0, IsWeightByUser = true }));
+
+        // the home keeps the schema without buckets
+        Assert.Equal(["default_1_2", "default_3_2", "default_2_2"], Enumerable.Range(4, 3).Select(number => builder.Join(number)));
+    }
+
+    [Fact]
     public void The_worked_example()
     {
         var builder = new ClusterBuilder();
