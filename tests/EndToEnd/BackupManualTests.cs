@@ -215,7 +215,8 @@ public sealed partial class BackupManualTests : IDisposable
 
         string plan = commands.Dequeue();
         await Poll.UntilAsync(async () => (await cluster.TryAsync(plan)).Output is var told
-            && !told.Contains("LOST", StringComparison.Ordinal) && (Names["PLAN"] = Plan().Match(told).Groups[1].Value).Length > 0,
+            && !told.Contains("LOST", StringComparison.Ordinal) && !told.Contains("not ready", StringComparison.Ordinal)
+            && (Names["PLAN"] = Plan().Match(told).Groups[1].Value).Length > 0,
             pauseMs: 200);
         await cluster.SayAsync(commands.Dequeue());
         await Task.WhenAll(cluster.Machines.Select(machine => machine.UntilReadyAsync()));

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Picodata.Core;
 using Picodata.Replication;
 
 namespace Picodata.Cluster;
@@ -9,6 +10,12 @@ namespace Picodata.Cluster;
 /// <summary>What came from one address: a sight, or why there is none.</summary>
 public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string? Silence)
 {
+    /// <summary>An instance runs at the address, but is not ready to give its sight.</summary>
+    public bool IsStarting { get; init; }
+
+    public static RecoveryVoice Failed(string address, Exception failure) =>
+        new(address, null, failure.Message) { IsStarting = failure is PeerException { Code: PeerErrors.Uninitialized } };
+
     /// <summary>One voice of each instance of each cluster: it may answer at several addresses, and a copy of its directory may run besides. The one with the most rows speaks for it.</summary>
     public static IEnumerable<RecoveryVoice> OfEach(IEnumerable<RecoveryVoice> voices) =>
         voices.GroupBy(voice => voice.Sight is { } sight ? $"{sight.Model.ClusterUuid} {sight.Uuid}" : voice.Address).Select(same => same.OrderByDescending(voice => voice.Sight?.Position).ThenByDescending(voice => voice.Sight?.HasVote).First());
@@ -188,6 +195,10 @@ public sealed class RecoveryPlan
 
     private IEnumerable<InstanceRow> Lost(ClusterModel known) => known.Instances.Values.Where(row => !row.IsExpelled && Present.All(voice => voice.Sight!.Uuid != row.Uuid));
 
+    private string Absence(string? address) => Array.Find(voices, voice => voice.Address == address) is { Silence: { } why } silent
+        ? $"{(silent.IsStarting ? "not ready:" : "LOST  ")} {why}"
+        : $"LOST   no answer at {address}";
+
     private void AppendInstances(StringBuilder text, ClusterModel known, DateTimeOffset now)
     {
         InstanceRow[] rows = [.. known.Instances.Values.Where(row => !row.IsExpelled)];
@@ -197,7 +208,7 @@ public sealed class RecoveryPlan
             RecoveryVoice? voice = Present.FirstOrDefault(voice => voice.Sight!.Uuid == row.Uuid);
             known.Reigns.TryGetValue(row.ReplicasetName, out ReignRow? reign);
             string role = !known.HoldsRows(row.ReplicasetName) ? "no rows" : reign?.Primary == row.Name ? "primary" : reign?.InSync.Contains(row.Name) == true ? "in sync" : "not in sync";
-            string state = voice?.Sight is not { } sight ? "LOST   " + (voices.FirstOrDefault(silent => silent.Address == known.AddressOf(row))?.Silence ?? $"no answer at {known.AddressOf(row)}")
+            string state = voice?.Sight is not { } sight ? Absence(known.AddressOf(row))
                 : !known.HoldsRows(row.ReplicasetName) ? "answers"
                 : sight.Position is { } position ? $"answers  {Rows(sight, position, now)}"
                 : "answers  its data is not open: see its log";

@@ -90,7 +90,12 @@ public sealed class ReplicasetRecovery
     private RecoveryVoice? Best(string replicaset) =>
         model.MembersOf(replicaset).Select(row => Voice(row.Name)).Where(voice => voice?.Sight!.Position is not null).MaxBy(voice => voice!.Sight!.Position);
 
-    private string State(InstanceRow member, DateTimeOffset now) => Voice(member.Name)?.Sight is not { } sight ? "LOST: does not answer"
+    private string State(InstanceRow member, DateTimeOffset now) => Voice(member.Name)?.Sight is not { } sight ? Silence(member)
         : sight.Position is not { } position ? "answers; its data is not open"
         : RecoveryPlan.Rows(sight, position, now);
+
+    private string Silence(InstanceRow member) =>
+        Array.Find(voices, voice => voice.IsStarting && voice.Address == model.AddressOf(member)) is { } running
+            ? $"not ready: {running.Silence}"
+            : "LOST: does not answer";
 }

@@ -139,7 +139,9 @@ public static class ClusterStatus
                 text.Append(sight.IsHeard ? "" : string.Create(CultureInfo.InvariantCulture, $", silent for {sight.SilentFor.TotalSeconds:F0} s"));
             }
 
-            text.Append(sight is null && sights.Count > 0 ? ", silent since the leader's election\n" : "\n");
+            text.Append(sight is not null || sights.Count == 0 ? "\n"
+                : member.TargetState.Incarnation == 0 ? ", has not finished joining: see its log\n"
+                : ", silent since the leader's election\n");
             if (sight is { IsHeard: true, Report.Trouble: { } trouble })
             {
                 text.Append(CultureInfo.InvariantCulture, $"     trouble: {trouble}\n");

@@ -114,7 +114,7 @@ internal static class RecoverCommand
         }
         catch (PeerException silent)
         {
-            return new RecoveryVoice(address, null, silent.Message);
+            return RecoveryVoice.Failed(address, silent);
         }
     }
 

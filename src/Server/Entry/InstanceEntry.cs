@@ -298,6 +298,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         directory.Boot(place.ClusterUuid, uuid);
         ImmutableArray<string> seeds = [leader, .. place.Addresses.Where(row => row.Kind == "iproto").Select(row => row.Address).Where(address => address != leader && address != here.Config.IprotoAdvertise)];
         await member.StartCatalogAsync(rows.Images, CatalogStart.Resume, seeds, place.RoundTrip, stop);
+        here.Services.Postpone(RecoverySight.Procedure, "the instance is joining, and has no copy of its replicaset's rows yet");
         Database database = place.IsMaster
             ? await BeginReplicasetAsync(place, stop)
             : await rows.CopyFromPrimaryAsync(uuid, [], stop);

@@ -68,7 +68,7 @@ internal sealed class PeerLooks(InstanceContext here)
         }
         catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
-            return new RecoveryVoice(address, null, silent.Message);
+            return RecoveryVoice.Failed(address, silent);
         }
     }
 

@@ -17,6 +17,10 @@ internal sealed class PeerServices : IPeerService
     /// <summary>Serves calls of a procedure from now on, in place of whoever served them before.</summary>
     public void Add(string procedure, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> act) => procedures[procedure] = act;
 
+    /// <summary>Refuses calls of a procedure as one that is not there yet, but with a reason.</summary>
+    public void Postpone(string procedure, string reason) =>
+        Add(procedure, (_, _) => throw new PeerException(PeerFailure.Refused, reason, Uninitialized));
+
     /// <summary>Calls of the procedure are refused again.</summary>
     public void Remove(string procedure) => procedures.TryRemove(procedure, out _);
 

@@ -44,7 +44,8 @@ internal sealed class LostMembers(InstanceContext here, Membership member, PeerL
     private static bool IsOld(InstanceRow row) => !MemberVersions.Know([row.PicodataVersion], ClusterFeature.ClusterRestores);
 
     private static string Describe(InstanceRow row, RecoveryVoice voice) =>
-        voice.Sight is not { } sight || sight.Uuid != row.Uuid ? $"{row.Name} does not answer, and will be expelled"
+        voice.IsStarting ? $"{row.Name} is not ready, and will be expelled ({voice.Silence})"
+        : voice.Sight is not { } sight || sight.Uuid != row.Uuid ? $"{row.Name} does not answer, and will be expelled"
         : sight.Position is not { } position ? $"{row.Name} answers without rows, and will be expelled"
         : $"{row.Name} answers with older rows, up to LSN {position.Lsn}, and will be expelled; `picodata recover` would keep them";
 

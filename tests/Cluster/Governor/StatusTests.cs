@@ -26,6 +26,15 @@ public sealed class StatusTests
 
     /// <summary>The catalog calls the killed leader Online for half a minute more.</summary>
     [Fact]
+    public void An_instance_that_has_never_been_online_is_still_joining()
+    {
+        ClusterBuilder builder = Three();
+        string joining = builder.Join(4, Domain("zone=4"), replicaset: "default_1");
+        string text = ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_2")).Sights, ["host:3301"]);
+        Assert.Contains($"   {joining}: not in sync, has not finished joining: see its log\n", text);
+    }
+
+    [Fact]
     public void An_instance_that_the_new_leader_has_never_heard_counts_as_lost()
     {
         ClusterBuilder builder = Three().Reign("default_1", 2, "default_1_2", "default_1_3");

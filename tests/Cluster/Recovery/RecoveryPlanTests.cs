@@ -1,4 +1,5 @@
 using Picodata.Cluster;
+using Picodata.Core;
 using Picodata.Replication;
 using Xunit;
 
@@ -104,6 +105,13 @@ public sealed class RecoveryPlanTests
         ReplicasetRecovery hopeless = ReplicasetRecovery.Make([Hearing(leader, "default_1_1")])!;
         Assert.Empty(hopeless.Chosen);
         Assert.Contains("default_2 holds no rows; remove its instances with `picodata expel`", hopeless.Text(Now));
+
+        RecoveryVoice Failed(string name, int code) => RecoveryVoice.Failed(
+            builder.Model.AddressOf(builder.Model.Instances[name])!, new PeerException(PeerFailure.Refused, "it is joining", code));
+        RecoveryVoice[] members = [Failed("default_2_1", PeerErrors.Other), Failed("default_2_2", PeerErrors.Uninitialized)];
+        Assert.Matches(
+            "default_2_1 .* LOST: does not answer\n default_2_2 .* not ready: it is joining\n",
+            ReplicasetRecovery.Make([Hearing(leader, "default_1_1"), .. members])!.Text(Now));
 
         ReignRow reign = builder.Model.Reigns["default_2"];
         builder.Apply(ReplicasetRecovery.Propose(builder.Model, builder.Model.Instances["default_2_2"], 480));

@@ -69,6 +69,18 @@ public sealed class SettleTests : IDisposable
 
     [Fact]
     [Trait("speed", "slow")]
+    public async Task A_new_member_that_waits_for_its_rows_is_not_called_lost()
+    {
+        (await StartAsync(3))[2].Kill();
+        InstanceProcess joining = cluster.Planned("joining", "--replicaset-name", Lost);
+        joining.Launch();
+        await LoggedAsync(joining, "no copy from");
+        await UntilSaysAsync(Home, $"{Lost}_2: not in sync, has not finished joining", "status");
+        await UntilSaysAsync(Home, $"{Lost}_2  not in sync  not ready: the instance is joining", "recover", "--plan");
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
     public async Task Its_buckets_are_filled_from_backup_and_archive_and_the_others_keep_their_newest_rows()
     {
         InstanceProcess third = (await StartAsync(3))[2];
