@@ -49,7 +49,23 @@ async function checkChains(page) {
   assert.deepEqual(await chains([[1, 2], [2, 1], [3, 2]]), ['2 blocks 2: >1 >3']);
 }
 
+async function checkOutlook(page) {
+  const instance = (name, region) => ({
+    name, failureDomain: { REGION: region, ZONE: `${region}1` }, answers: true, isUp: true, role: 'Primary', scrubs: [],
+  });
+  const instances = [instance('i1', 'EU'), instance('i2', 'US')];
+  const replicasets = instances.map(one => ({ name: one.name, holdsRows: true, service: 'Serving', copies: 1, instances: [one] }));
+  const losses = instances.flatMap(({ name, failureDomain }) => [...Object.entries(failureDomain), [null, name]]
+    .map(([label, value]) => ({ label, value, lost: [name], shortened: [], losesMajority: false })));
+  const picture = { voters: 1, votersUp: 1, leader: 'i1', advice: [], losses, tiers: [{ replicationFactor: 1, replicasets }] };
+  const { headline, lines } = await call(page, 'verdict', 'verdictOf', picture);
+
+  assert.equal(headline, 'Clients are served');
+  assert.match(lines.at(-1), /loss of: region EU, region US\.?$/);
+}
+
 export async function checkFigures(page) {
+  await checkOutlook(page);
   await checkTraffic(page);
   await checkWork(page);
   await checkChains(page);

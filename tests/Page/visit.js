@@ -59,6 +59,7 @@ async function loseZone() {
   console.log(`the loss of a zone was told after ${times.join(', ')} ms`);
   assert.ok(times.at(-1) < 1000);
   await sees('.verdict', /Clients are served.*default_1: 1 of 2 copies in sync.*Would not survive the loss of: zone B, zone C/s);
+  assert.doesNotMatch(await page.innerText('[data-instance=i1]'), /not in sync/i);
   await page.hover('[data-domain=B]');
   await sees('.loss', /Service would stop.*The last in-sync copy of default_1/s);
   await look(page, 'zone-lost');

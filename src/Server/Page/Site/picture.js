@@ -34,7 +34,8 @@ function figure(name, value) {
 function figures(instance) {
   const { figures: held, lag } = instance;
   if (!held) {
-    return instance.answers ? h('span.quiet', null, t.tellsNothing) : figure(t.role, t.roles[instance.role]);
+    // Every silent instance falls out of sync, so that says nothing of what it was.
+    return instance.answers ? h('span.quiet', null, t.tellsNothing) : instance.role !== 'Behind' && figure(t.role, t.roles[instance.role]);
   }
 
   const share = held.memoryUsed / held.memoryLimit;

@@ -108,7 +108,8 @@ export function verdictOf(picture) {
       && h('div', null, t.lastResort, command(`picodata recover --plan --peer ${quoted(own)}`)),
   ];
   if (level === 'ok' && silent.length === 0 && troubles.length === 0) {
-    return { level, headline: t.allWell, lines: help };
+    const isFragile = picture.losses.some(loss => loss.label === null && (loss.lost.length > 0 || loss.losesMajority));
+    return { level, headline: isFragile ? t.served : t.allWell, lines: help };
   }
 
   const sentences = [silent.length > 0 && t.silent(list(silent), silent.length > 1), !isQuorate && t.majorityGone, service];
