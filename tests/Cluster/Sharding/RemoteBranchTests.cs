@@ -146,6 +146,16 @@ public sealed class RemoteBranchTests
         Assert.Equal([new(1, 10)], owner.Rows());
     }
 
+    [Fact]
+    public async Task An_owner_that_is_starting_gives_an_error_that_drivers_retry()
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch branch = await BeginAsync(owners);
+        DbException starting = await Assert.ThrowsAsync<DbException>(() => branch.RunAsync(new byte[] { 0x90 }).AsTask());
+        Assert.Equal((SqlStates.ConnectionFailure, "try again"), (starting.SqlState, starting.Hint));
+    }
+
     /// <summary>Fragments whose first row never comes.</summary>
     private sealed class EndlessRows : IFragments
     {

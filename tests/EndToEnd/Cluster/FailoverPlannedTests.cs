@@ -29,6 +29,7 @@ public sealed class FailoverPlannedTests : IDisposable
         TestContext.Current.TestOutputHelper?.WriteLine(report);
         Assert.Contains(cluster[stopping].LogLines(), line => line.Contains("not primary of replicaset", StringComparison.Ordinal));
         Assert.True(writers.Failures.Values.Sum() <= 3 * 8, report);
+        Assert.DoesNotContain(writers.Failures.Keys, kind => !FailoverErrors.IsRetryable(kind));
     }
 
     /// <summary>All die at once, two of three come back: the cluster serves with all that was acknowledged, and the third is taken in later.</summary>

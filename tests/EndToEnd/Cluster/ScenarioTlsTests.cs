@@ -34,6 +34,15 @@ public sealed class ScenarioTlsTests : IDisposable
         (_, string refused) = await ScenarioCluster.CommandAsync(third, "status");
         Assert.Contains("this cluster requires TLS between instances", refused);
         await ScenarioCluster.UntilSaysAsync(third, "instance default_1_1: yes", ["status", .. proof]);
+
+        // The chart's startup probe has only these variables.
+        var variables = new Dictionary<string, string>
+        {
+            ["PICODATA_IPROTO_TLS_CERT"] = certificate,
+            ["PICODATA_IPROTO_TLS_KEY"] = key,
+            ["PICODATA_IPROTO_TLS_CA"] = authority.Authority,
+        };
+        Assert.Equal(0, (await Peer.RunAsync(InstanceProcess.Program, ["status", "--peer", third.IprotoAddress], variables)).ExitCode);
         (string service, string serviceKey) = authority.Issue("pico_service");
         await ScenarioCluster.UntilSaysAsync(third, "CLUSTER NAME", "status", "--tls-cert", service, "--tls-key", serviceKey, "--tls-ca", authority.Authority, "--tls-auth");
 

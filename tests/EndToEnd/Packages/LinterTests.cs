@@ -19,8 +19,9 @@ public sealed class LinterTests : IDisposable
     [InlineData("dockerfile-utils lint docker/Dockerfile | (! grep .)")]
     [InlineData($"helm lint --strict {Chart}")]
     [InlineData($"helm lint --strict {Chart} --set replicas=1,replicationFactor=1,onePerNode=false,storage.className=fast,env[0].name=A,env[0].value=b,podAnnotations.a=b")]
-    [InlineData($"helm template p {Chart} --set config.instance.iproto.tls.enabled=true,config.instance.iproto.tls.ca_file=/ca.crt "
-        + "| grep -A1 PICODATA_IPROTO_TLS_CA | grep /ca.crt")]
+    [InlineData($"helm template p {Chart} --set-json 'config.instance.iproto.tls="
+        + """{"enabled":true,"cert_file":"/c","key_file":"/k","ca_file":"/a"}' | tr -d '\n" ' """
+        + "| grep TLS_CERTvalue:/c- | grep TLS_KEYvalue:/k- | grep -q TLS_CAvalue:/a")]
     [InlineData("cp -r ansible ~; cd ~/ansible; ansible-lint --offline --strict --profile production")]
     public async Task Sources_pass(string command)
     {

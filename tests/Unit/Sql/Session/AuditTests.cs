@@ -38,6 +38,21 @@ public sealed class AuditTests : IAuditLog
         Assert.Empty(Take());
     }
 
+    [Theory]
+    [InlineData("alter database d owner to r", "high change_owner admin object_type=database object=d owner=r")]
+    [InlineData("alter table t owner to r", "high change_owner admin object_type=table object=t owner=r")]
+    [InlineData("create or replace view v as select 2 as a", "medium change_view admin name=v")]
+    public async Task New_owners_and_replaced_views_have_events_of_their_own(string sql, string expected)
+    {
+        await using SqlServer server = await SqlServer.StartAsync(this);
+        await using SqlClient admin = server.Connect();
+        await admin.RunAsync("create database d");
+        await admin.RunAsync("create role r; create table t (id int primary key); create view v as select 1 as a");
+        Take();
+        await admin.RunAsync(sql);
+        Assert.Contains(expected, Take());
+    }
+
     [Fact]
     public async Task Users_rights_refusals_and_log_ins_are_told()
     {
