@@ -30,6 +30,17 @@ public sealed class LargeTextTests
         Assert.All(operations, operation => Assert.Equal(SqlStates.QueryCanceled, Assert.Throws<DbException>(operation).SqlState));
     });
 
+    [Theory]
+    [InlineData("[", ",", "]")]
+    [InlineData("{\"a\":", ",\"b\":", "}")]
+    public Task Reading_JSON_of_small_containers_notices_a_cancel(string open, string between, string close) => Task.Run(() =>
+    {
+        string text = Enumerable.Range(0, 13).Aggregate("1", (inner, _) => open + inner + between + inner + close);
+        RunningStatement.Serve(new RunningStatement.Ending { IsWanted = true, Values = new ValueMemory(MemoryShare.Free) });
+        Action[] readings = [() => JsonText.Parse(text), () => JsonText.FindMember(text, "c", JsonEscapes.Any)];
+        Assert.All(readings, reading => Assert.Equal(SqlStates.QueryCanceled, Assert.Throws<DbException>(reading).SqlState));
+    });
+
     [Fact]
     public void Matches_take_no_memory()
     {

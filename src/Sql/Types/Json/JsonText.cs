@@ -112,6 +112,9 @@ public static class JsonText
         private int at;
         private int depth;
 
+        /// <summary>Counts over the whole text, because a large document may have only small containers.</summary>
+        private int values;
+
         internal JsonNode ReadDocument()
         {
             JsonNode node = ReadValue();
@@ -160,7 +163,7 @@ public static class JsonText
             JsonNode? found = null;
             for (int count = 0; count == 0 ? !TryTake('}') : TryTakeComma('}'); count++)
             {
-                RunningStatement.ThrowIfCancelled(count + 1);
+                RunningStatement.ThrowIfCancelled(++values);
                 SkipBlanks();
                 ReadOnlySpan<char> key = at < text.Length && text[at] == '"' ? ReadChars() : throw Invalid();
                 Take(':');
@@ -176,7 +179,7 @@ public static class JsonText
             Enter();
             for (int count = 0; count == 0 ? !TryTake(']') : TryTakeComma(']'); count++)
             {
-                RunningStatement.ThrowIfCancelled(count + 1);
+                RunningStatement.ThrowIfCancelled(++values);
                 SkipValue();
             }
 
@@ -250,7 +253,7 @@ public static class JsonText
                         throw Invalid();
                     }
 
-                    RunningStatement.ThrowIfCancelled(members.Count + 1);
+                    RunningStatement.ThrowIfCancelled(++values);
                     string key = ReadString();
                     Take(':');
                     members.Add((key, ReadValue()));
@@ -271,7 +274,7 @@ public static class JsonText
             {
                 do
                 {
-                    RunningStatement.ThrowIfCancelled(items.Count + 1);
+                    RunningStatement.ThrowIfCancelled(++values);
                     items.Add(ReadValue());
                 }
                 while (TryTake(','));
