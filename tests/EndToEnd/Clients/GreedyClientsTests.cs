@@ -121,14 +121,13 @@ public sealed class GreedyClientsTests : IDisposable
     /// Returns the time from the first cancel to the statement's end. As in PostgreSQL, a cancel that overtakes its statement has no
     /// effect. Npgsql sends only one, so further ones go through SQL.
     /// </summary>
-    private static async Task<TimeSpan> CancelAsync(InstanceProcess instance, NpgsqlCommand command, Task running)
+    private static async Task<TimeSpan> CancelAsync(InstanceProcess instance, int process, NpgsqlCommand command, Task running)
     {
         if (running.IsCompleted)
         {
             return TimeSpan.Zero;
         }
 
-        int process = command.Connection!.ProcessID;
         var cancelled = Stopwatch.StartNew();
         Task<TimeSpan> ended = running.ContinueWith(_ => cancelled.Elapsed, TaskContinuationOptions.ExecuteSynchronously);
         command.Cancel();
@@ -158,9 +157,10 @@ public sealed class GreedyClientsTests : IDisposable
             string sql = GreedyStatements.Next(random), shown = $"{sql[..Math.Min(sql.Length, 150)]} ({sql.Length} characters)";
             await new NpgsqlCommand("BEGIN", session).ExecuteNonQueryAsync();
             await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0, AllResultTypesAreUnknown = true };
+            int process = session.ProcessID; // after 53200, Npgsql closes the connection before the task ends
             Task running = command.ExecuteNonQueryAsync();
             await Task.WhenAny(running, Task.Delay(random.Next(50, 3000)));
-            TimeSpan taken = await CancelAsync(instance, command, running);
+            TimeSpan taken = await CancelAsync(instance, process, command, running);
             if (taken > longest)
             {
                 longest = taken;
