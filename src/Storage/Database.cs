@@ -199,7 +199,7 @@ public sealed partial class Database : IAsyncDisposable
             var report = new RecoveryReport(options.ForceRecovery, environment.Log);
             engine = new Engine(options.MemtxMemory, options.MaxTupleSize)
             {
-                Room = { SystemMemory = options.SystemMemory, GapMemory = environment.WorkMemory.Limit / 2 },
+                Room = { SystemMemory = options.SystemMemory, GapLimit = environment.WorkMemory.Limit / 2 },
                 WorkMemory = environment.WorkMemory,
             };
             InstanceDirectory directory = InstanceDirectory.Read(files, options.Directory, report);

@@ -23,13 +23,7 @@ internal sealed unsafe class PostingSegment
     public PostingSegment(Engine engine, ByteStrings rowKeys, ByteStrings terms, ByteStrings postings)
     {
         (arena, Size) = (engine.Arena, Math.Max(rowKeys.Size + terms.Size + postings.Size, 1));
-        if (arena.UsedBytes + Size > engine.Room.Limit)
-        {
-            throw new DbException(
-                SqlStates.OutOfMemory, $"out of memory: rows and indexes use {arena.UsedBytes} bytes of {engine.Room.Limit}",
-                hint: "delete rows, or raise memtx_memory");
-        }
-
+        engine.Room.RequireSegment(Size);
         block = arena.Allocate(Size);
         keys = rowKeys.CopyTo(block);
         Terms = terms.CopyTo(block + rowKeys.Size);

@@ -36,7 +36,7 @@ internal sealed unsafe class SearchIndex(
 
     public bool IsBuilt => content?.IsBuilt == true;
 
-    private long FreeMemory => engine.Room.Limit - engine.UsedMemory;
+    private long FreeMemory => engine.Room.Free;
 
     /// <summary>Called under the engine's lock in the middle of each change of the tree, so it must not throw.</summary>
     /// <param name="before">0 for a new row.</param>

@@ -20,7 +20,7 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
     public long SystemMemory { get; set; }
 
     /// <summary>How far the gaps between rows may take the arena beyond the limit; 0 for any amount.</summary>
-    public long GapMemory { get; set; }
+    public long GapLimit { get; set; }
 
     /// <inheritdoc cref="Database.NameReplicaset"/>
     public string? Replicaset { get; set; }
@@ -29,7 +29,10 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
     public long Gaps => Math.Max(0, arena.TouchedBytes - arena.UsedBytes);
 
     /// <summary>True when gaps have used up half of the memory that they have beyond the limit. Any thread may ask.</summary>
-    public bool HasManyGaps => GapMemory > 0 && arena.TouchedBytes - Limit > GapMemory / 2;
+    public bool HasManyGaps => GapLimit > 0 && arena.TouchedBytes - Limit > GapLimit / 2;
+
+    /// <summary>Bytes that are left for blocks which use no gap. Any thread may ask.</summary>
+    public long Free => Limit - (GapLimit == 0 ? arena.UsedBytes : Math.Max(arena.UsedBytes, arena.TouchedBytes - GapLimit));
 
     private string Place => Replicaset is null ? "" : $" at replicaset {Replicaset}";
 
@@ -46,9 +49,9 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
         freeReplaced();
         if (arena.UsedBytes + bytes > limit)
         {
-            throw new DbException(
-                SqlStates.OutOfMemory, $"out of memory: rows and indexes use {arena.UsedBytes} bytes of {limit}{Place}",
-                hint: isSystem
+            throw Full(
+                limit,
+                isSystem
                     ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory"
                     : "update fewer rows in one transaction, delete rows, or raise memtx_memory, whose default follows --memory-limit");
         }
@@ -65,10 +68,21 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
         freeReplaced();
         if (!Fits(size))
         {
-            throw new DbException(
-                SqlStates.OutOfMemory,
-                $"out of memory: deleted rows have left {Gaps >> 20} MB of gaps{Place}, which a row of {size} bytes cannot use",
-                hint: "restart the instance, which closes the gaps, or give it more memory: instance.memory_limit");
+            throw NoGap($"a row of {size} bytes");
+        }
+    }
+
+    /// <summary>Throws 53200 unless a segment of a search index fits. Frees nothing, so any thread may ask.</summary>
+    public void RequireSegment(int size)
+    {
+        if (arena.UsedBytes + size > Limit)
+        {
+            throw Full(Limit, "delete rows, or raise memtx_memory");
+        }
+
+        if (!Fits(size))
+        {
+            throw NoGap($"a search index of {size} bytes");
         }
     }
 
@@ -77,12 +91,19 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
     {
         long gaps = Gaps;
         leastGaps = Math.Min(leastGaps, gaps);
-        return GapMemory > 0 && arena.TouchedBytes > Limit / 2 && gaps - leastGaps > GapMemory / 2;
+        return GapLimit > 0 && arena.TouchedBytes > Limit / 2 && gaps - leastGaps > GapLimit / 2;
     }
 
     /// <summary>Call it when a snapshot is complete.</summary>
     /// <param name="gapsBefore">The <see cref="Gaps"/> at its beginning.</param>
     public void NoteSnapshot(long gapsBefore) => leastGaps = gapsBefore;
 
-    private bool Fits(int size) => GapMemory == 0 || arena.TouchedBytes + size - Limit <= GapMemory || arena.HasGapFor(size);
+    private bool Fits(int size) => GapLimit == 0 || arena.TouchedBytes + size - Limit <= GapLimit || arena.HasGapFor(size);
+
+    private DbException Full(long limit, string hint) =>
+        new(SqlStates.OutOfMemory, $"out of memory: rows and indexes use {arena.UsedBytes} bytes of {limit}{Place}", hint: hint);
+
+    private DbException NoGap(string what) => new(
+        SqlStates.OutOfMemory, $"out of memory: deleted rows have left {Gaps >> 20} MB of gaps{Place}, which {what} cannot use",
+        hint: "restart the instance when it has finished its snapshot, which closes the gaps, or raise instance.memory_limit");
 }

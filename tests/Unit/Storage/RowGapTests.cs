@@ -9,7 +9,7 @@ namespace Picodata.Unit.Storage;
 public sealed class RowGapTests : IDisposable
 {
     private const uint Table = SystemSpaces.FirstUserSpace;
-    private const int Limit = 8 << 20, GapMemory = 4 << 20, Rows = 3000, Width = 2000;
+    private const int Limit = 8 << 20, GapLimit = 4 << 20, Rows = 3000, Width = 2000;
 
     private readonly TestEngine world = new(Limit);
 
@@ -18,7 +18,7 @@ public sealed class RowGapTests : IDisposable
     [Fact]
     public void Gaps_stay_within_their_memory_and_serve_rows_of_their_size()
     {
-        world.Engine.Room.GapMemory = GapMemory;
+        world.Engine.Room.GapLimit = GapLimit;
         world.CreateTable(Table);
         FillAndThinOut(first: 0, Width);
         FillAndThinOut(Rows, Width * 3 / 4);
@@ -27,7 +27,7 @@ public sealed class RowGapTests : IDisposable
         Assert.Equal(SqlStates.OutOfMemory, refused.SqlState);
         Assert.Contains("gaps", refused.Message, StringComparison.Ordinal);
         Assert.InRange(world.Engine.UsedMemory, 1, Limit / 4);
-        Assert.InRange(world.Engine.Arena.TouchedBytes, Limit, Limit + GapMemory + (4 * RowTree.NodeSize));
+        Assert.InRange(world.Engine.Arena.TouchedBytes, Limit, Limit + GapLimit + (4 * RowTree.NodeSize));
 
         FillAndThinOut(2 * Rows, Width, count: Rows * 9 / 10);
         using (Transaction all = world.Begin())
@@ -45,7 +45,7 @@ public sealed class RowGapTests : IDisposable
         world.CreateTable(Table);
         FillAndThinOut(first: 0, Width);
         FillAndThinOut(Rows, Width * 3 / 4);
-        world.Engine.Room.GapMemory = 1;
+        world.Engine.Room.GapLimit = 1;
         using Transaction writer = world.Begin();
         Assert.Throws<DbException>(() => writer.Insert(Table, Tuple(-1, 0, new string('x', 500))));
         writer.IsUnderOthersLocks = true;
@@ -53,10 +53,26 @@ public sealed class RowGapTests : IDisposable
     }
 
     [Fact]
+    public void A_segment_of_a_search_index_does_not_take_gaps_beyond_their_limit()
+    {
+        RowRoom room = world.Engine.Room;
+        world.CreateTable(Table);
+        FillAndThinOut(first: 0, Width);
+        FillAndThinOut(Rows, Width * 3 / 4);
+        Enumerable.Range(0, 10).ToList().ForEach(_ => world.Engine.TryFreeReleased());
+        room.RequireSegment(Limit / 2);
+
+        room.GapLimit = GapLimit;
+        Assert.InRange(room.Free, 1, Limit / 2);
+        room.RequireSegment((int)room.Free);
+        Assert.Contains("gaps", Assert.Throws<DbException>(() => room.RequireSegment(Limit / 2)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_new_gaps_call_for_a_snapshot()
     {
         RowRoom room = world.Engine.Room;
-        room.GapMemory = GapMemory;
+        room.GapLimit = GapLimit;
         world.CreateTable(Table);
         FillAndThinOut(first: 0, Width);
         Enumerable.Range(0, 10).ToList().ForEach(_ => world.Engine.TryFreeReleased());
