@@ -16,6 +16,13 @@ public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string?
     public static RecoveryVoice Failed(string address, Exception failure) =>
         new(address, null, failure.Message) { IsStarting = failure is PeerException { Code: PeerErrors.Uninitialized } };
 
+    /// <summary>Says why there is no sight from an address.</summary>
+    /// <param name="lost">The words for an instance that does not run, given the reason if one is known.</param>
+    public static string Absence(RecoveryVoice[] voices, string? address, Func<string?, string> lost) =>
+        Array.Find(voices, voice => voice.Address == address) is var silent && silent is { IsStarting: true }
+            ? $"not ready: {silent.Silence}"
+            : lost(silent?.Silence);
+
     /// <summary>One voice of each instance of each cluster: it may answer at several addresses, and a copy of its directory may run besides. The one with the most rows speaks for it.</summary>
     public static IEnumerable<RecoveryVoice> OfEach(IEnumerable<RecoveryVoice> voices) =>
         voices.GroupBy(voice => voice.Sight is { } sight ? $"{sight.Model.ClusterUuid} {sight.Uuid}" : voice.Address).Select(same => same.OrderByDescending(voice => voice.Sight?.Position).ThenByDescending(voice => voice.Sight?.HasVote).First());
@@ -195,9 +202,7 @@ public sealed class RecoveryPlan
 
     private IEnumerable<InstanceRow> Lost(ClusterModel known) => known.Instances.Values.Where(row => !row.IsExpelled && Present.All(voice => voice.Sight!.Uuid != row.Uuid));
 
-    private string Absence(string? address) => Array.Find(voices, voice => voice.Address == address) is { Silence: { } why } silent
-        ? $"{(silent.IsStarting ? "not ready:" : "LOST  ")} {why}"
-        : $"LOST   no answer at {address}";
+    private string Absence(string? address) => RecoveryVoice.Absence(voices, address, why => $"LOST   {why ?? $"no answer at {address}"}");
 
     private void AppendInstances(StringBuilder text, ClusterModel known, DateTimeOffset now)
     {

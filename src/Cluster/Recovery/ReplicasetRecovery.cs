@@ -94,8 +94,5 @@ public sealed class ReplicasetRecovery
         : sight.Position is not { } position ? "answers; its data is not open"
         : RecoveryPlan.Rows(sight, position, now);
 
-    private string Silence(InstanceRow member) =>
-        Array.Find(voices, voice => voice.IsStarting && voice.Address == model.AddressOf(member)) is { } running
-            ? $"not ready: {running.Silence}"
-            : "LOST: does not answer";
+    private string Silence(InstanceRow member) => RecoveryVoice.Absence(voices, model.AddressOf(member), _ => "LOST: does not answer");
 }

@@ -25,7 +25,7 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
         here.Log.LogWarning(
             "{Directory} belongs to cluster {Cluster}, but has lost its logs and the catalog: the catalog will be copied from other instances, then the rows from the primary", here.Files.Directory, directory.ClusterUuid);
         member.Introduce(member.Identity with { ClusterUuid = directory.ClusterUuid, InstanceUuid = database.InstanceUuid });
-        here.Services.Add(RecoverySight.Procedure, (_, _) => throw new PeerException(PeerFailure.Refused, $"the instance at this address is waiting; {Remedy}"));
+        here.Services.Postpone(RecoverySight.Procedure, $"the instance at this address is waiting; {Remedy}");
         CatalogImage image = await member.WithinBootAsync(NoAnswer, limited => AskAsync(directory, database, limited), stop);
         here.Services.Remove(RecoverySight.Procedure);
         InstanceRow row = ClusterModel.From(image).FindInstance(database.InstanceUuid)!;
