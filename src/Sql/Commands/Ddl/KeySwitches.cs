@@ -31,10 +31,21 @@ internal static class KeySwitches
     /// <summary>As in PostgreSQL, the keys are on in a new partition, whatever they are in its parent.</summary>
     public static void Attached(DdlContext context, Partition partition)
     {
-        if (DiffersFromParent(partition, isOff: false) && context.MembersKnow(ClusterFeature.KeySwitches))
+        TableDef table = partition.Table;
+        if (!DiffersFromParent(partition, isOff: false))
         {
-            TableDef table = partition.Table;
+            return;
+        }
+
+        if (context.MembersKnow(ClusterFeature.KeySwitches))
+        {
             PartitionDdl.PutLink(context, partition.Root.Table, table, table.PartitionLink! with { AreKeysOff = false });
+        }
+        else
+        {
+            context.Notice(
+                SqlStates.Warning,
+                $"the foreign keys of partition \"{table.Name}\" stay disabled with those of its parent, because a member runs 0.2.0");
         }
     }
 

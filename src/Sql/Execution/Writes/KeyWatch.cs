@@ -65,8 +65,10 @@ internal sealed class KeyWatch
     /// <param name="from">Null if that leaf has no keys. None refers to the root then.</param>
     public void MovedFrom(KeyWatch? from, ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context)
     {
-        foreach ((Side source, Side target) in (from?.referringToRoot ?? []).Zip(referringToRoot))
+        Side[] sources = from?.referringToRoot ?? [];
+        for (int i = 0; i < Math.Min(sources.Length, referringToRoot.Length); i++)
         {
+            (Side source, Side target) = (sources[i], referringToRoot[i]);
             if (source.ValuesOf(old) is var values && !RowEquality.HasNull(values))
             {
                 ForeignKey key = target.Key;
