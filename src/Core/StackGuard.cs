@@ -8,7 +8,10 @@ public static class StackGuard
     /// <summary>The limit for nested syntax. A deep stack slows every session, because each garbage collection scans it.</summary>
     public const int MaxLevels = 4096;
 
-    /// <summary>False when the stack of this thread is nearly used up. Throws 53200 when the session has no memory for it.</summary>
+    /// <summary>
+    /// False when the stack of this thread is nearly used up. Throws 53200 when the session has no memory for it.
+    /// A deep recursion also notices a cancel here, because code that walks a tree again for each of its levels can take seconds.
+    /// </summary>
     public static bool HasRoom()
     {
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
@@ -16,7 +19,11 @@ public static class StackGuard
             return false;
         }
 
-        StackMemory.Cover();
+        if (StackMemory.Cover())
+        {
+            RunningStatement.CountStep();
+        }
+
         return true;
     }
 

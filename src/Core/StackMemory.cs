@@ -30,13 +30,21 @@ internal static unsafe partial class StackMemory
     private static MemoryShare? payer;
 
     /// <summary>Throws 53200 if the session has no memory for this depth. The runtime must just have confirmed room on the stack.</summary>
-    public static void Cover()
+    /// <returns>True when the stack is deeper than its free step.</returns>
+    public static bool Cover()
     {
         nuint depth = Depth();
+        if (depth <= freeDepth)
+        {
+            return false;
+        }
+
         if (depth > paidDepth)
         {
             Grow(depth + Step);
         }
+
+        return true;
     }
 
     /// <summary>Frees what was paid for, unless the caller itself is that deep. Never throws.</summary>

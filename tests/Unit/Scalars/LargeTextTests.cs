@@ -42,6 +42,17 @@ public sealed class LargeTextTests
     });
 
     [Fact]
+    public Task A_deep_recursion_notices_a_cancel_at_its_guard() => Task.Run(() =>
+    {
+        static int Walk(int depth) => StackGuard.Checked(depth) == 0 ? 0 : Walk(depth - 1) + 1;
+        static void WalkOften(int depth) => Enumerable.Range(0, 5000).ToList().ForEach(_ => Walk(depth));
+        Walk(1);
+        RunningStatement.Serve(new RunningStatement.Ending { IsWanted = true, Values = new ValueMemory(MemoryShare.Free) });
+        WalkOften(depth: 3);
+        Assert.Equal(SqlStates.QueryCanceled, Assert.Throws<DbException>(() => WalkOften(depth: 10_000)).SqlState);
+    });
+
+    [Fact]
     public void Matches_take_no_memory()
     {
         string text = new string(',', 1_000_000) + "x";
