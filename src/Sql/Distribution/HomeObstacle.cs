@@ -9,13 +9,18 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
         HomeReason.GlobalWrite => $"it writes or locks rows of global table \"{Relation.Name}\"",
         HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
         HomeReason.OtherRows => $"table \"{Relation.Name}\" has another tier or placement than its other tables",
+        HomeReason.Function => $"it draws from a sequence for many rows of table \"{Relation.Name}\"",
         _ when !HasKeys(Relation) => $"table \"{Relation.Name}\" is partitioned, or its distribution key rounds or pads values",
         _ => $"it reads table \"{Relation.Name}\" without values of the distribution key ({Key})",
     };
 
-    /// <summary>Null when no change of the statement helps.</summary>
-    public string? Remedy =>
-        Reason == HomeReason.NoKey && HasKeys(Relation) ? $"compare ({Key}) with parameters or constants, also through a join" : null;
+    /// <summary>Null when no small change helps.</summary>
+    public string? Remedy => Reason switch
+    {
+        HomeReason.NoKey when HasKeys(Relation) => $"compare ({Key}) with parameters or constants, also through a join",
+        HomeReason.Function => $"give the sequence a CACHE of at least {KeyedPlan.MostDraws}",
+        _ => null,
+    };
 
     private string Key =>
         Relation is TableDef table ? string.Join(", ", table.Distribution.Columns.Select(ordinal => table.Columns[ordinal].Name)) : "";

@@ -61,7 +61,7 @@ internal sealed class KeyedPlan
     public bool Writes => WrittenTables.Length > 0;
 
     /// <summary>Returns null for any other plan.</summary>
-    /// <param name="obstacle">Why it needs the home. With a result: why it does so while the home has buckets.</param>
+    /// <param name="obstacle">Why it needs the home. With a result: why it is likely to, or does while the home has buckets.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
     /// <param name="rowsOf">Estimates the rows of a space.</param>
     public static KeyedPlan? Of(
@@ -88,6 +88,8 @@ internal sealed class KeyedPlan
             return null;
         }
 
+        HomeObstacle? likely = found.Scanned.Count > 0 ? obstacle : root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
+        obstacle = likely ?? obstacle;
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
         return new KeyedPlan
         {
@@ -103,12 +105,7 @@ internal sealed class KeyedPlan
             LeadingDraw = found.Draws.Count == 1 && drawn is null ? LeadingDrawOf(root) : 0,
             KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            LikelyRefusal = found.Scanned.Count > 0 ? HomeReason.NoKey
-                : root is not InsertNode insert ? null
-                : found.Draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
-                    && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
-                : !insert.Table.ForeignKeys.All(key => IsAtOwners(catalog.FindTableBySpace(key.ParentSpace))) ? HomeReason.HomeTable
-                : null,
+            LikelyRefusal = likely?.Reason,
         };
     }
 
@@ -185,6 +182,13 @@ internal sealed class KeyedPlan
             return null; // The statement itself will raise the error.
         }
     }
+
+    private static HomeObstacle? ObstacleOf(InsertNode insert, KeyedUses found, CatalogSnapshot catalog) =>
+        found.Draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
+        && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws })
+            ? new HomeObstacle(HomeReason.Function, insert.Table)
+            : insert.Table.ForeignKeys.Select(key => catalog.FindTableBySpace(key.ParentSpace)!)
+                .Where(parent => !IsAtOwners(parent)).Select(parent => new HomeObstacle(HomeReason.HomeTable, parent)).FirstOrDefault();
 
     private static bool IsWrite(RelationAccess access) => access.Writes || access.Locks;
 

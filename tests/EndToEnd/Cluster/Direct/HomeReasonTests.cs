@@ -55,6 +55,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     [InlineData("SELECT sum(n) FROM {t}", "it reads table \"{t}\" without values of the distribution key (id)")]
     [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
     [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
+    [InlineData("INSERT INTO n_{t} VALUES ({key}, 1)", "only the home has \"u_{t}\"")]
+    [InlineData("INSERT INTO n_{t} (id) SELECT generate_series(1, 99)", "it draws from a sequence for many rows of table \"n_{t}\"")]
     public async Task EXPLAIN_names_the_table_that_needs_the_home(string sql, string? cause)
     {
         string t = await TablesAsync();
@@ -79,6 +81,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
             CREATE TABLE g_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY;
             CREATE TABLE parent_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY; INSERT INTO parent_{t} VALUES (1);
             CREATE TABLE c_{t} (id bigint PRIMARY KEY, parent bigint REFERENCES parent_{t});
+            CREATE TABLE u_{t} (id int PRIMARY KEY, email text UNIQUE);
+            CREATE TABLE n_{t} (id bigint PRIMARY KEY, n serial REFERENCES u_{t});
             CREATE FUNCTION sum_{t}(a bigint, b bigint) RETURNS bigint STABLE LANGUAGE plpgsql
             AS 'BEGIN RETURN (SELECT sum(n) FROM {t} WHERE id IN (a, b)); END'
             """);
