@@ -22,6 +22,8 @@ public sealed class StandbyTests : IDisposable
         "DELETE FROM t WHERE id < 15; ALTER TABLE t ALTER COLUMN u TYPE text, ADD COLUMN s serial",
         "CREATE UNIQUE INDEX ON t (id, s); UPDATE t SET u = u || 'x'",
         "DELETE FROM t WHERE id = 20; ALTER TABLE t ADD z serial, ADD UNIQUE (id, z); CREATE INDEX ON t (upper(u))",
+        "ALTER TABLE t ADD y int; CREATE INDEX ON t (y); UPDATE t SET y = n; ALTER TABLE t ALTER y TYPE int USING -y, ALTER y SET NOT NULL",
+        "CREATE UNIQUE INDEX i ON t (id, (n + 1)); DROP INDEX i; CREATE INDEX ON t (length(u)); ALTER TABLE t ALTER y DROP NOT NULL",
         "UPDATE t SET s = -s; TRUNCATE t; INSERT INTO t SELECT g, 1, 'new' FROM generate_series(1, 40) g",
     ];
 

@@ -27,6 +27,12 @@ internal sealed class WriteRouter(ICoordinator coordinator, Transaction local, T
             places.Statement.NewestMaps.Add(table.SpaceId, map = coordinator.Maps.Newest(local, table));
         }
 
+        // Other places have only the committed definition.
+        if (isTuple && local.ChangesSchema)
+        {
+            local.CheckFormat(table.SpaceId, row);
+        }
+
         int bucket = BucketHash.Of(row, isTuple ? table.KeyFields : table.KeyInPrimary, table.BucketCount);
         if (map.IsUnplaced)
         {

@@ -59,6 +59,8 @@ public sealed record ColumnDef(string Name, SqlType Type)
     /// <summary>What the name of a field begins with that holds a key of an index (<see cref="KeyFields"/>).</summary>
     public const string KeyFieldPrefix = Storage.ComputedKeys.FieldPrefix;
 
+    public bool IsDropped => IsHidden && Name.StartsWith(DroppedPrefix, StringComparison.Ordinal);
+
     public bool IsKeyField => IsHidden && Name.StartsWith(KeyFieldPrefix, StringComparison.Ordinal);
 
     /// <summary>Field of the tuple that holds it, from 0. The attribute number is this plus one.</summary>
@@ -141,7 +143,7 @@ public abstract class Relation
     {
         for (int i = 0; i < Columns.Count; i++)
         {
-            if (Columns[i].Name == name && !Columns[i].IsKeyField && !(Columns[i].IsHidden && name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal)))
+            if (Columns[i].Name == name && !Columns[i].IsKeyField && !Columns[i].IsDropped)
             {
                 return i;
             }

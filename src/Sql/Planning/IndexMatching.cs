@@ -35,9 +35,9 @@ internal static class IndexMatching
     public static bool HasAllRows(TableIndex index, List<ColumnTerm> terms) =>
         index.IsUsable && (!index.IsPartial || FindEqual(terms, index.Parts[0].Ordinal) >= 0);
 
-    public static Access? FindPoint(TableDef table, List<ColumnTerm> terms)
+    public static Access? FindPoint(IReadOnlyList<TableIndex> indexes, List<ColumnTerm> terms)
     {
-        foreach (TableIndex index in table.Indexes)
+        foreach (TableIndex index in indexes)
         {
             if (!index.IsUnique || !index.IsUsable || index.Parts.Count > terms.Count)
             {

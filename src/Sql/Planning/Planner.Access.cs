@@ -31,7 +31,7 @@ public sealed partial class Planner
     private Access ChooseTreeAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
     {
         List<ColumnTerm> terms = IndexTerms(table, conditions);
-        if (table.IndexedBy is null && wish is null && FindPoint(table.Table, terms) is { } point)
+        if (table.IndexedBy is null && wish is null && FindPoint(IndexesOf(table.Table), terms) is { } point)
         {
             return point;
         }
@@ -45,7 +45,7 @@ public sealed partial class Planner
             Cost = (rows * RowCost) + (rows * FilterCost * conditions.Count) + SortCost(wish, isOrderable, rows, passing),
             IsOrdered = isOrderable && !NeedsReverse(table, wish!, terms),
         };
-        foreach (TableIndex index in table.Table.Indexes)
+        foreach (TableIndex index in IndexesOf(table.Table))
         {
             if (IndexMatching.HasAllRows(index, terms) && (table.IndexedBy is null || table.IndexedBy == index))
             {

@@ -290,13 +290,8 @@ public sealed partial class Planner
 
         List<ColumnTerm> terms = IndexTerms(table, conditions);
         LookupKey? best = null;
-        foreach (TableIndex index in table.Table.Indexes)
+        foreach (TableIndex index in IndexesOf(table.Table).Where(one => one.IsUsable && (table.IndexedBy ?? one) == one))
         {
-            if (!index.IsUsable || (table.IndexedBy is not null && table.IndexedBy != index))
-            {
-                continue;
-            }
-
             var key = new List<BoundExpression>();
             var answered = new List<BoundExpression>();
             foreach (IndexPart part in index.Parts)

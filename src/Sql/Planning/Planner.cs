@@ -34,6 +34,9 @@ public sealed partial class Planner
         this.isSpread = isSpread;
     }
 
+    /// <summary>Gives the indexes by which a table may be read.</summary>
+    internal Func<TableDef, IReadOnlyList<TableIndex>> IndexesOf { get; init; } = static table => table.Indexes;
+
     private PartitionCosts Partitions { get; }
 
     /// <summary>The plan of a statement. Columns are those of <see cref="BoundStatement.ResultColumns"/>.</summary>

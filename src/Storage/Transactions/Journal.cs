@@ -65,6 +65,9 @@ internal sealed class Journal
 
     public IEnumerable<JournalEntry> Entries => Enumerable.Range(0, Count).Select(position => this[position]);
 
+    /// <summary>The changes of the schema among the writes, in no order.</summary>
+    public IEnumerable<SchemaStep> SchemaSteps => changes?.Values.Select(change => change.Step) ?? [];
+
     public void Add(uint spaceId, nint row, nint previous)
     {
         if (runs.Count == 0 || runs[^1].SpaceId != spaceId || runs[^1].Previous != previous)

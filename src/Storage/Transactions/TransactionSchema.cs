@@ -39,13 +39,19 @@ public sealed unsafe partial class Transaction
 
             if (ownSchema is null || !ReferenceEquals(ownSchemaBase, committed))
             {
-                ownSchema = MakeSchema(committed);
-                ownSchemaBase = committed;
+                (ownSchema, ownSchemaBase) = (MakeSchema(committed), committed);
             }
 
             return ownSchema;
         }
     }
+
+    /// <summary>All definitions that this transaction has given a space, in no order.</summary>
+    public IEnumerable<SpaceDef> DefinitionsOf(uint spaceId) =>
+        journal.SchemaSteps.Where(step => step.SpaceId == spaceId).Select(step => step.After?.Def).OfType<SpaceDef>();
+
+    /// <summary>Throws 23502 or 42804 unless a row fits the newest definition of a locked table.</summary>
+    public void CheckFormat(uint spaceId, ReadOnlySpan<byte> tuple) => CurrentSpace(spaceId)!.Format.Check(tuple);
 
     /// <summary>True when the statement's view, if it has one already, shows all that is committed in a table: for who has locked the table and goes by all of its rows.</summary>
     public bool SeesAll(uint spaceId) => view is null || engine.Catalog.Find(spaceId) is not { } space || space.State.LastLsn <= View.Lsn;
@@ -87,8 +93,6 @@ public sealed unsafe partial class Transaction
         var key = new MsgPackWriter(16);
         key.WriteArrayHead(1);
         key.WriteUInt64(spaceId);
-        long count = 0;
-        bool exists = false;
         WriteResult locked;
         if ((locked = LockTable(spaceId, TableLockMode.Exclusive)).Outcome != WriteOutcome.Done
             || (locked = LockRow(SystemSpaces.Truncate, key.WrittenSpan)).Outcome is WriteOutcome.MustWait or WriteOutcome.Conflict)
@@ -96,12 +100,8 @@ public sealed unsafe partial class Transaction
             return locked;
         }
 
-        if (TryGetLatest(SystemSpaces.Truncate, key.WrittenSpan, out ReadOnlySpan<byte> row))
-        {
-            exists = true;
-            count = SequenceDefinition.ReadValue(row);
-        }
-
+        bool exists = TryGetLatest(SystemSpaces.Truncate, key.WrittenSpan, out ReadOnlySpan<byte> row);
+        long count = exists ? SequenceDefinition.ReadValue(row) : 0;
         var tuple = new MsgPackWriter(24);
         tuple.WriteArrayHead(2);
         tuple.WriteUInt64(spaceId);

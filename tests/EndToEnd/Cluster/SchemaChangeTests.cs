@@ -20,6 +20,11 @@ public sealed class SchemaChangeTests : IDisposable
         "ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES t",
         "BEGIN; ALTER TABLE t ADD COLUMN s bigserial; CREATE UNIQUE INDEX ON t (id, s); COMMIT",
         "CREATE UNIQUE INDEX ON t (id, (s + 1)) WHERE z = 0",
+        "CREATE FUNCTION twice(n bigint) RETURNS bigint IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * n; END'",
+        "ALTER TABLE t ADD CHECK (twice(a) > 0); CREATE INDEX ON t (twice(a))",
+        "ALTER TABLE t ADD n numeric(9, 2); CREATE INDEX ON t (n); UPDATE t SET n = id / 4.0; ALTER TABLE t ALTER n SET NOT NULL",
+        "ALTER TABLE t ALTER n TYPE numeric(9, 1)",
+        "REINDEX TABLE t",
     ];
 
     private readonly ManualCluster cluster = new();

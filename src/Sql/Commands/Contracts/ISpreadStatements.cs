@@ -30,6 +30,6 @@ internal interface ISpreadStatements
     /// </summary>
     SpreadRows OpenViews(SpreadTable[] tables);
 
-    /// <summary>Moves the work of a query over one table to its places, if they have the table's current definition.</summary>
-    PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog, TableDef table);
+    /// <summary>Moves the work of a plan to the places of its tables, if they have the current definitions.</summary>
+    PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog);
 }

@@ -21,6 +21,9 @@ internal interface IStatementRunner
     /// <summary>Begins a statement that has no plan. The caller ends it through the transaction.</summary>
     Transaction BeginStatement();
 
+    /// <summary>Makes an execution the outer one of the functions that the open statement calls from now on.</summary>
+    void EncloseCalls(ExecutionContext context);
+
     /// <summary>Plans a statement, runs its writes, and leaves it open for the caller to pull its rows.</summary>
     /// <param name="statistics">Gets the figures of EXPLAIN ANALYZE.</param>
     Resumed<IOpenStatement> OpenAsync(PlannedStatement planned, Datum[] parameters, PlanStatistics? statistics = null);

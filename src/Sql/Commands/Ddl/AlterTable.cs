@@ -561,11 +561,10 @@ internal sealed partial class AlterTable
         CheckDefault(old, type);
         if (!isSameForm)
         {
-            context.ReadRows(table);
             // an index orders values of one type: it goes, and comes back for the new ones
             Array.ForEach(indexes, index => context.DeleteIndex(table.SpaceId, index.Storage.Id));
             Reload();
-            TableRewrite.ChangeType(context, table, ordinal, modifier, type, change.Using);
+            new ColumnConversion(context, table, table.Columns[ordinal], type, modifier).Run(change.Using);
             Reload();
         }
 
@@ -577,6 +576,11 @@ internal sealed partial class AlterTable
         context.PutTable(table, table.Name, columns);
         Array.ForEach(indexes, index => Rebuild(index, columns));
         Reload();
+        if (Array.Exists(indexes, index => index.IsUnique))
+        {
+            RowsInPlace.Open(context, table)?.Transaction.TryDefinition(table.Spread!);
+        }
+
         foreach (CheckDef check in context.State.ExtrasOf(table.SpaceId).Checks.Where(check => !check.IsNotValid && Names(check.Text, old.Name)))
         {
             try

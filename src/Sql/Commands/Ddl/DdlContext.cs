@@ -61,6 +61,9 @@ internal sealed partial class DdlContext
 
     public required Action<string, string> Notice { get; init; }
 
+    /// <inheritdoc cref="IStatementRunner.EncloseCalls"/>
+    public Action<Execution.ExecutionContext> EncloseCalls { get; init; } = _ => { };
+
     public StatementLocks Locks { get; }
 
     /// <summary>Null outside of a session.</summary>

@@ -164,6 +164,7 @@ internal sealed class DdlRunner(
             HomeTier = instance.Tier,
             Shards = instance.Shards,
             Spread = spread,
+            EncloseCalls = runner.EncloseCalls,
             Notice = (state, message) => notices.Add(NoticeSeverity.Notice, state, message),
         };
 

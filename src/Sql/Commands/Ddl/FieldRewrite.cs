@@ -1,4 +1,5 @@
 using Picodata.Sql.Execution;
+using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -8,6 +9,7 @@ namespace Picodata.Sql.Commands;
 /// <summary>Gives some fields of all rows of a table new stored values. No trigger fires and no constraint is checked.</summary>
 internal static class FieldRewrite
 {
+    /// <summary>A spread table comes to the home only if a value changes, and its other replicasets cannot take that.</summary>
     /// <param name="ordinals">In ascending order.</param>
     /// <param name="compute">Writes a row's new values one after the other.</param>
     public static void Run(
@@ -15,6 +17,7 @@ internal static class FieldRewrite
     {
         var (values, changed, key) = (new MsgPackWriter(), new MsgPackWriter(), new MsgPackWriter());
         var updates = new RowUpdates(context.Transaction, table.SpaceId, spread);
+        bool mayWrite = spread is null;
         using IndexCursor cursor = RowsInPlace.Scan(context, table, spread);
         while (cursor.MoveNext())
         {
@@ -23,6 +26,12 @@ internal static class FieldRewrite
             compute(cursor.Current, values);
             if (!Stores(cursor.Current, ordinals, values.WrittenSpan))
             {
+                if (!mayWrite)
+                {
+                    RowsInPlace.RequireValues(context, table, ordinals);
+                    mayWrite = true;
+                }
+
                 WriteChanged(table, cursor.Current, ordinals, values.WrittenSpan, changed);
                 WriteKey(table, cursor.Current, key);
                 updates.Add(key.WrittenSpan, changed.WrittenSpan);
@@ -30,6 +39,23 @@ internal static class FieldRewrite
         }
 
         updates.Flush();
+    }
+
+    /// <summary>Compiles an expression over a table's columns. The plan takes the row as its parameters.</summary>
+    /// <param name="read">Gets the ordinals of the columns that it reads.</param>
+    public static ExecutablePlan Compile(BoundExpression expression, List<int> read)
+    {
+        BoundExpression value = ExpressionRewriter.Rewrite(expression, node =>
+        {
+            if (node is not BoundColumn column)
+            {
+                return null;
+            }
+
+            read.Add(column.Column);
+            return new BoundParameter(column.Column, column.Type);
+        });
+        return ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", value)]));
     }
 
     /// <summary>A copy of a tuple with another value in one field, which may lie after its end.</summary>

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
-using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage.Files;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
@@ -18,12 +17,12 @@ internal sealed class KeyFieldValues
     public KeyFieldValues(TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions)
     {
         var read = new List<int>();
-        predicate = expressions.Predicate is { } condition ? Compile(condition, read) : null;
+        predicate = expressions.Predicate is { } condition ? FieldRewrite.Compile(condition, read) : null;
         forPredicate = RowDecoder.InPlace(table, read);
 
         read = [];
         (int Ordinal, BoundExpression Value)[] computed = [.. expressions.Fields(table, parts).OrderBy(field => field.Ordinal)];
-        fields = [.. computed.Select(field => (Compile(field.Value, read), TableCodecs.Of(table.Columns[field.Ordinal])))];
+        fields = [.. computed.Select(field => (FieldRewrite.Compile(field.Value, read), TableCodecs.Of(table.Columns[field.Ordinal])))];
         forKeys = RowDecoder.InPlace(table, read);
         Ordinals = [.. computed.Select(field => field.Ordinal)];
         CallsRoutines = expressions.All.Any(
@@ -51,22 +50,5 @@ internal sealed class KeyFieldValues
         {
             codec.Write(isIndexed ? value.Compute(context) : Datum.Null, output);
         }
-    }
-
-    /// <summary>The plan takes the row as its parameters.</summary>
-    /// <param name="read">Gets the ordinals of the columns that it reads.</param>
-    private static ExecutablePlan Compile(BoundExpression expression, List<int> read)
-    {
-        BoundExpression value = ExpressionRewriter.Rewrite(expression, node =>
-        {
-            if (node is not BoundColumn column)
-            {
-                return null;
-            }
-
-            read.Add(column.Column);
-            return new BoundParameter(column.Column, column.Type);
-        });
-        return ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("key", value)]));
     }
 }

@@ -79,7 +79,6 @@ internal static class KeyFields
     public static void Refill(DdlContext context, TableDef table, TableIndex index)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-        context.ReadRows(table);
         context.DeleteIndex(table.SpaceId, index.Storage.Id);
         context.Reload();
         Fill(context, table, index.Parts, index.Expressions!.Value, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
@@ -106,8 +105,8 @@ internal static class KeyFields
         }
 
         context.Reload();
-        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, index is null ? [] : [to], callsRoutines: false, cleared: from);
-        FieldRewrite.Run(context, table, spread, index is null ? [from] : [from, to], (tuple, output) =>
+        context.ReadRows(table);
+        FieldRewrite.Run(context, table, spread: null, index is null ? [from] : [from, to], (tuple, output) =>
         {
             output.WriteNil();
             output.WriteRaw(table.Columns[from].FieldIn(tuple));
@@ -134,7 +133,7 @@ internal static class KeyFields
     private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
     {
         var values = new KeyFieldValues(table, parts, expressions);
-        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, values.Ordinals, values.CallsRoutines);
+        SpreadRows? spread = RowsInPlace.OpenToRead(context, table, values.CallsRoutines);
         using var execution = new DdlExecution(context, owner);
         FieldRewrite.Run(context, table, spread, values.Ordinals, (tuple, output) => values.Write(tuple, execution.Context, output));
     }

@@ -7,10 +7,9 @@ namespace Picodata.Sql.Commands;
 /// Lets DDL check and fill the rows of a spread table on the replicasets that hold them (docs/internals/schema-changes.md).
 /// Where that is impossible, the rows move to the home first (<see cref="DdlContext.ReadRows"/>).
 ///
-/// 1. Other replicasets have only the committed definition. A statement uses no index there that its transaction has created, and
-///    writes only rows that are valid under the committed definition.
+/// 1. Other replicasets have only the committed definition. <see cref="OwnerDefinition"/> says which indexes and values they can use.
 /// 2. Each step opens new views, so it sees the steps before it. No cursor may be open meanwhile.
-/// 3. No stored function runs meanwhile. Its statements could move the table to the home in the middle of a scan.
+/// 3. A stored function runs only if none of its statements could move the table to the home in the middle of a scan.
 /// </summary>
 internal static class RowsInPlace
 {
@@ -39,25 +38,18 @@ internal static class RowsInPlace
     {
         if (callsRoutines)
         {
-            context.ReadRows(table);
+            RequireWrites(context, table);
         }
 
         return Open(context, table);
     }
 
-    /// <summary>As <see cref="OpenToRead"/>, for a step that gives some fields of all rows new values.</summary>
-    /// <param name="cleared">A further field, which only gets NULL.</param>
-    public static SpreadRows? OpenToWrite(
-        DdlContext context, TableDef table, IEnumerable<int> fields, bool callsRoutines, int? cleared = null)
-    {
-        if (CanStay(context, table) && context.Spread!.CommittedSpace(table.SpaceId)! is var committed
-            && !(fields.All(field => IsUnused(committed, field)) && (cleared is not { } empty || AcceptsNulls(committed, empty))))
-        {
-            context.ReadRows(table);
-        }
+    /// <summary>Moves a table to the home unless other replicasets can take any new row of it.</summary>
+    public static void RequireWrites(DdlContext context, TableDef table) => Require(context, table, known => known.TakesRows(table));
 
-        return OpenToRead(context, table, callsRoutines);
-    }
+    /// <summary>Moves a table to the home unless other replicasets can take any new values of some columns.</summary>
+    public static void RequireValues(DdlContext context, TableDef table, int[] ordinals) =>
+        Require(context, table, known => known.TakesValues(table, ordinals));
 
     /// <summary>All rows of an opened table, in the order of the primary key.</summary>
     public static IndexCursor Scan(DdlContext context, TableDef table, SpreadRows? spread) => spread?.Find(table.SpaceId) is { } found
@@ -65,14 +57,8 @@ internal static class RowsInPlace
         : context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false);
 
     /// <summary>Moves a table to the home if other replicasets lack one of its indexes.</summary>
-    public static void RequireIndex(DdlContext context, TableDef table, IndexDef index)
-    {
-        if (CanStay(context, table) && context.Spread!.CommittedSpace(table.SpaceId)!.Index(index.Id) is var committed
-            && (committed is not { IsUnique: true } || !committed.Parts.SequenceEqual(index.Parts)))
-        {
-            context.ReadRows(table);
-        }
-    }
+    public static void RequireIndex(DdlContext context, TableDef table, IndexDef index) =>
+        Require(context, table, known => known.HasIndex(index));
 
     /// <summary>Before a new unique index. Returns the rows that the index must be tried on, or null when all are at the home.</summary>
     public static SpreadRows? OpenForKey(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, bool isDeferrable)
@@ -107,12 +93,11 @@ internal static class RowsInPlace
         context.IsSpread(table) && context.Transaction is { KeepsView: false } && context.Spread!.CommittedSpace(table.SpaceId) is not null
         && context.MembersKnow(ClusterFeature.SchemaChangesAtOwners);
 
-    /// <summary>True when a definition accepts NULL in a field of all rows.</summary>
-    private static bool AcceptsNulls(SpaceDef space, int field) => space.Format.ElementAtOrDefault(field) is null or { IsNullable: true }
-        && space.Indexes.All(index => index.Parts.All(part => part.Field != field || (part.IsNullable && !index.NullsAreEqual)));
-
-    /// <summary>True when a definition accepts any value in a field.</summary>
-    private static bool IsUnused(SpaceDef space, int field) =>
-        space.Format.ElementAtOrDefault(field) is null or { Type: FieldType.Any, IsNullable: true }
-        && space.Indexes.All(index => index.Parts.All(part => part.Field != field));
+    private static void Require(DdlContext context, TableDef table, Func<OwnerDefinition, bool> suffices)
+    {
+        if (CanStay(context, table) && !suffices(new OwnerDefinition(context.Spread!.CommittedSpace(table.SpaceId)!, context.Transaction)))
+        {
+            context.ReadRows(table);
+        }
+    }
 }

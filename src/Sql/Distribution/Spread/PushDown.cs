@@ -17,8 +17,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>Joins that are to be made at home, because places could not make them: only what is below them is looked at.</summary>
     private readonly HashSet<PlanNode> atHome = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>False while the transaction has types that the places have not: they then give tuples as they are stored.</summary>
-    public bool KnowTypes { get; init; } = true;
+    /// <summary>False while the places lack the transaction's types or tables. They then give tuples as they are stored.</summary>
+    public bool KnowDefinitions { get; init; } = true;
 
     /// <summary>The whole plan of a statement. A join whose order nobody asks for is not put in order by the places: that could need more memory than they have.</summary>
     public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery query || AsksForOrder(query));
@@ -44,7 +44,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
         AggregateNode or DistinctNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
-            when KnowTypes && SpreadPartitions.Below(node, isSpread) is { } partitions =>
+            when KnowDefinitions && SpreadPartitions.Below(node, isSpread) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, hasOlderMembers), isOrdered),
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),
@@ -83,7 +83,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        _ when !KnowTypes => null,
+        _ when !KnowDefinitions => null,
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)

@@ -14,7 +14,7 @@ internal sealed class CallScope : IDisposable
     private readonly StatementMemory variables;
     private readonly StoredFunction function;
     private readonly CallScope? outer;
-    private readonly (Portal? Running, StatementMemory Memory, OpenStatement? Spare, (CachedPlan, ExecutionContext)? Calling) aside;
+    private readonly (Portal? Running, StatementMemory Memory, OpenStatement? Spare, (uint[]?, ExecutionContext)? Calling) aside;
     private readonly (bool IsAlone, CodeRights Code, int Settings) before;
     private readonly bool hasSuspended;
     private readonly bool hasBegun;
@@ -30,7 +30,7 @@ internal sealed class CallScope : IDisposable
         aside = (frame.Running, frame.Memory, frame.Spare, frame.Calling);
         before = (transaction.IsAlone, settings.Identity!.Code, settings.Mark);
         Thread = outer?.Thread is { IsCurrent: true } same ? same : WaitingThreads.OfThisThread();
-        (CachedPlan Plan, ExecutionContext Context)? open = transaction.IsStatementOpen ? frame.Calling : null;
+        (uint[]? Spaces, ExecutionContext Context)? open = transaction.IsStatementOpen ? frame.Calling : null;
         Writer = open?.Context ?? outer?.Writer;
         MayEndTransaction = function is { IsSecurityDefiner: false, Settings.Count: 0 } and ({ IsProcedure: true } or { Id: 0 })
             && !transaction.IsStatementOpen
@@ -47,7 +47,7 @@ internal sealed class CallScope : IDisposable
 
         if (hasSuspended)
         {
-            transaction.Suspend(hasBegun ? [] : open?.Plan.Spaces, sharesView);
+            transaction.Suspend(hasBegun ? [] : open?.Spaces, sharesView);
         }
 
         long limit = frame.Memory.Limit;

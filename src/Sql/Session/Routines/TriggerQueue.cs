@@ -54,7 +54,7 @@ internal sealed class TriggerQueue(
             return default;
         }
 
-        (context.PendingTriggers, context.WatchedSpaces, frame.Calling) = (null, null, (plan, context));
+        (context.PendingTriggers, context.WatchedSpaces, frame.Calling) = (null, null, (plan.Spaces, context));
         return FireAfterAsync(pending);
     }
 

@@ -271,6 +271,7 @@ internal sealed class SessionPlans(
         {
             Statistics = engine.StatisticsOf,
             IsForOwner = transaction.IsDirect,
+            IndexesOf = spread.IndexesOf,
         };
         PlanNode whole = planner.Plan(bound);
         HomeObstacle? obstacle = null;
@@ -280,7 +281,7 @@ internal sealed class SessionPlans(
 
         // Most plans of an owner read its own rows, for which fragments only cost time. Wide ones read those of others.
         bool hasFragments = transaction.IsDirect ? keyed is { IsWide: true } : engine.Options.Shards is not null;
-        PlanNode root = hasFragments ? spread.PushDownIn(catalog.Catalog).Rewrite(whole, bound) : whole;
+        PlanNode root = hasFragments ? spread.Distribute(whole, bound, catalog.Catalog) : whole;
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);

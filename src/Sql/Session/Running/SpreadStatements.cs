@@ -14,8 +14,8 @@ namespace Picodata.Sql;
 ///
 /// 1. A statement begins on other replicasets after its table locks and before it reads. So it has one snapshot, and no row moves.
 /// 2. A statement that may wait for another instance runs on a thread of its own (<see cref="StatementThreads"/>).
-/// 3. A query or write moves a table to the home if its transaction has changed the table's definition, because other replicasets do
-///    not know that definition yet. The rows stay there until the transaction ends. DDL can do without that (<see cref="RowsInPlace"/>).
+/// 3. Other replicasets do not know a definition that the transaction has changed. A statement for which their own one does not suffice
+///    (<see cref="OwnerDefinition"/>) moves the table to the home until the transaction ends. For DDL, see <see cref="RowsInPlace"/>.
 /// </summary>
 internal sealed class SpreadStatements(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
@@ -23,6 +23,9 @@ internal sealed class SpreadStatements(
 {
     /// <summary>What a statement does with those of its tables that are spread for its transaction.</summary>
     private delegate (List<ShardAccess> Accesses, bool ReadsOthers) Accesses(SpreadTable[] spread);
+
+    /// <summary>True when a statement can leave the rows of an altered table where they are.</summary>
+    private delegate bool Suffices(OwnerDefinition known, SpreadTable table);
 
     public ILocalFragments Fragments => engine.Fragments;
 
@@ -71,16 +74,19 @@ internal sealed class SpreadStatements(
         direct?.Require(!context.Motion.IsWished, HomeReason.Session);
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
-            : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters));
+            : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters), SufficesFor(plan));
     }
 
     /// <summary>The same for a statement without a plan, on those of some tables that are spread.</summary>
     /// <param name="needsView">False when it asks for the newest versions of single rows.</param>
-    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, IReadOnlyList<TableDef> tables, bool needsView) => BeginSpreadAsync(
-        context, [.. tables.Where(table => tables.Count == 1 || IsSpread(table)).Select(table => table.Spread!)],
-        spread => ([.. spread.Select(table => new ShardAccess(table, SpreadTable.AllBuckets, needsView))], ReadsOthers: false));
+    /// <param name="onlyLocks">It finds rows by their unique keys, and writes none.</param>
+    public ValueTask<Task?> BeginSpreadAsync(
+        ExecutionContext context, IReadOnlyList<TableDef> tables, bool needsView, bool onlyLocks = false) => BeginSpreadAsync(
+            context, [.. tables.Where(table => tables.Count == 1 || IsSpread(table)).Select(table => table.Spread!)],
+            spread => ([.. spread.Select(table => new ShardAccess(table, SpreadTable.AllBuckets, needsView))], ReadsOthers: false),
+            onlyLocks ? static (known, _) => known.HasKeys : static (_, _) => false);
 
-    private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable[] spread, Accesses accessesOf)
+    private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadTable[] spread, Accesses accessesOf, Suffices suffices)
     {
         Transaction current = transaction.Storage!;
         if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table)) is { } made)
@@ -88,18 +94,18 @@ internal sealed class SpreadStatements(
             return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
         }
 
-        if (transaction.Isolation != IsolationLevel.ReadCommitted
-            && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table) && !HasBroughtHome(current, table)))
+        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table =>
+            IsAltered(current, table) && !current.DefinitionsOf(table.SpaceId).Any() && !IsNew(table) && !HasBroughtHome(current, table)))
         {
             throw new DbException(
-                SqlStates.SerializationFailure, "a table was changed since the transaction began to read, or by the transaction itself",
-                hint: "run the transaction again, in READ COMMITTED if it changes tables");
+                SqlStates.SerializationFailure, "a table was changed since the transaction began to read",
+                hint: "run the transaction again");
         }
 
         if (transaction.HasDdl)
         {
             spread = Array.FindAll(spread, table => HasMap(current, table.SpaceId));
-            if (Array.Find(spread, table => IsAltered(current, table) && HasPlaces(current, table)) is { } changed)
+            if (FindUnfit(current, spread, suffices) is { } changed)
             {
                 return await BringHomeAsync(changed, dropsRows: false).ConfigureAwait(false);
             }
@@ -208,14 +214,17 @@ internal sealed class SpreadStatements(
         return new SpreadRows(elsewhere, tables);
     }
 
-    public PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog, TableDef table) =>
-        IsAltered(transaction.Storage!, table.Spread!) ? plan : PushDownIn(catalog).Rewrite(plan, bound);
+    public PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog) =>
+        new PushDown(catalog, IsSpread, RowsOf, transaction.HasOlderMembers)
+        {
+            KnowDefinitions = catalog.Types.IsSameAs(engine.State.Catalog.Types)
+                && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null),
+            LeastExchanged = engine.Options.LeastExchanged,
+        }.Rewrite(plan, bound);
 
-    public PushDown PushDownIn(CatalogSnapshot catalog) => new(catalog, IsSpread, RowsOf, transaction.HasOlderMembers)
-    {
-        KnowTypes = catalog.Types.IsSameAs(engine.State.Catalog.Types),
-        LeastExchanged = engine.Options.LeastExchanged,
-    };
+    /// <summary>The indexes that all places of a table have.</summary>
+    public IReadOnlyList<TableIndex> IndexesOf(TableDef table) =>
+        FindAltered(table.SpaceId) is { } known ? [.. table.Indexes.Where(index => known.HasIndex(index.Storage))] : table.Indexes;
 
     /// <summary>Estimates the rows of a table at all its places.</summary>
     public long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
@@ -262,6 +271,27 @@ internal sealed class SpreadStatements(
     private Accesses AccessesOf(CachedPlan plan, Datum[] parameters) => spread => direct is null
         ? (plan.SpreadAccesses!.With(spread, parameters), plan.SpreadAccesses.ReadsOthers(spread))
         : (direct.AccessesOf(plan.Keyed!, parameters, transaction.Storage!), false);
+
+    /// <summary>Rows must not move under a running statement, so one that calls functions counts as a write of all its tables.</summary>
+    private Suffices SufficesFor(CachedPlan plan) => (known, table) =>
+        !(plan.CallsRoutines || HoldersOf(plan.Bound.AllAccesses.Where(access => access.Writes)).Any(one => one.SpaceId == table.SpaceId))
+        || known.TakesRows(transaction.Catalog.Catalog.FindTableBySpace(table.SpaceId)!);
+
+    /// <summary>The first table that has to come to the home for a statement; null when there is none.</summary>
+    private SpreadTable? FindUnfit(Transaction current, SpreadTable[] spread, Suffices suffices) => Array.Find(spread, table =>
+        IsAltered(current, table) && HasPlaces(current, table)
+        && !(FindAltered(table.SpaceId) is { } known && MemberVersions.Know(current, ClusterFeature.SchemaChangesAtOwners)
+            && suffices(known, table)));
+
+    /// <summary>Null unless the table is spread, and the transaction has changed its definition.</summary>
+    private OwnerDefinition? FindAltered(uint spaceId) =>
+        transaction.Storage is { ChangesSchema: true } current && Access is not null && CommittedSpace(spaceId) is { } committed
+        && current.Schema.Space(spaceId) is { } own && !ReferenceEquals(own, committed) && IsSpread(spaceId)
+            ? new OwnerDefinition(committed, current)
+            : null;
+
+    private static IEnumerable<TableDef> HoldersOf(IEnumerable<RelationAccess> accesses) =>
+        accesses.Select(access => access.Relation).OfType<TableDef>().SelectMany(table => table.Holders);
 
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>

@@ -21,8 +21,8 @@ internal sealed class StatementFrame(SessionTransaction transaction, StatementMe
     /// <summary>A finished statement that the next one reuses.</summary>
     public OpenStatement? Spare { get; set; }
 
-    /// <summary>What the open statement runs, if its plan calls functions or fires triggers.</summary>
-    public (CachedPlan Plan, ExecutionContext Context)? Calling { get; set; }
+    /// <summary>The tables (null for all) and the execution of the open statement, if it calls functions or fires triggers.</summary>
+    public (uint[]? Spaces, ExecutionContext Context)? Calling { get; set; }
 
     /// <summary>The innermost call of a function; null when none runs.</summary>
     public CallScope? Call { get; set; }

@@ -62,6 +62,8 @@ internal sealed class StatementRunner(
 
     public Transaction BeginStatement() => frame.BeginStatement();
 
+    public void EncloseCalls(ExecutionContext context) => frame.Calling = (null, context);
+
     /// <summary>Plans a statement, runs its writes, and leaves it open for the caller to pull its rows.</summary>
     public Resumed<OpenStatement> StartAsync(PlannedStatement planned, Datum[] parameters)
     {
@@ -495,7 +497,7 @@ internal sealed class StatementRunner(
         (context.CallsRoutines, context.WatchedSpaces) = (plan.CallsRoutines, null);
         if (plan.CallsRoutines)
         {
-            frame.Calling = (plan, context);
+            frame.Calling = (plan.Spaces, context);
             transaction.WaitsForOwners = true;
             context.WatchedSpaces = plan.LockedSpaces;
         }
@@ -578,7 +580,8 @@ internal sealed class StatementRunner(
         {
             ExecutionContext context = SideContext(BeginStatement());
             bool isHere = bucket is { } only ? spread.CanLockHere(holders[0].Spread!, only) : !spread.IsAnySpread(holders);
-            if (isHere || await spread.BeginSpreadAsync(context, holders, needsView: false).ConfigureAwait(false) is not { } wait)
+            if (isHere
+                || await spread.BeginSpreadAsync(context, holders, needsView: false, onlyLocks: true).ConfigureAwait(false) is not { } wait)
             {
                 return context;
             }

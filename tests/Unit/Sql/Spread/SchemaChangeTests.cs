@@ -1,8 +1,4 @@
-using Picodata.Core;
-using Picodata.Peers;
-using Picodata.Storage;
 using Picodata.Unit.Sharding;
-using Picodata.Unit.Sql.Execution;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Spread;
@@ -11,17 +7,6 @@ namespace Picodata.Unit.Sql.Spread;
 [Trait("speed", "slow")]
 public sealed class SchemaChangeTests
 {
-    private const string Tables = """
-        create domain amount as int;
-        create function is_small(n int) returns bool immutable language plpgsql as 'begin return n < 9999; end';
-        create table g (id int primary key) distributed globally;
-        create table p (id int primary key, code int);
-        create table t (k int, id int, a int, m amount, v varchar(20), primary key (k, id)) distributed by (k);
-        insert into g select generate_series(0, 99);
-        insert into p select i, i from generate_series(0, 99) i;
-        insert into t select i % 100, i, i, i, 'v' || i from generate_series(1, 1200) i
-        """;
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Theory]
@@ -53,9 +38,24 @@ public sealed class SchemaChangeTests
     [InlineData("update t set a = 1; update t set a = id; create unique index on t (k, a); alter table t add z int default 1")]
     [InlineData("begin; savepoint s; alter table t add z text default 'x'; rollback to s; alter table t add z int; commit")]
     [InlineData("do $$ begin alter table t add z int not null default 1; end $$")]
+    [InlineData("alter table t add check (is_small(a))")]
+    [InlineData("alter table t add z bool generated always as (is_small(a)) stored")]
+    [InlineData("create index on t (is_small(a))")]
+    [InlineData("create domain small as int check (is_small(value)); alter table t add z small default 1")]
+    [InlineData("alter table t alter v type varchar(2) using v::varchar(2)")]
+    [InlineData("alter table t add z int default 1; update t set z = 2 where id < 9")]
+    [InlineData("create unique index on t (k, id, is_small(a)) where is_small(id)")]
+    [InlineData("create index on t (a); commit; alter table t alter a type int using a * 2")]
+    [InlineData("create index on t ((a + 1)); commit; alter table t alter a type int using -a")]
+    [InlineData("create unique index on t (k, (a + 1)); commit; alter table t alter a type bigint")]
+    [InlineData("create unique index on t (k, upper(v)) where a > 9; commit; reindex table t")]
+    [InlineData("alter table t add z numeric(6, 2) default 1.25; commit; alter table t alter z type numeric(6, 1)")]
+    [InlineData("alter table t add z json default '{\"b\":1,\"a\":2}'; commit; alter table t alter z type jsonb")]
+    [InlineData("alter table t add z timestamp default '2020-01-01'; set timezone = 'Asia/Tokyo'; alter table t alter z type timestamptz")]
+    [InlineData("alter table t alter v type text using concat(v, bucket_id, tableoid::regclass, t)")]
     public async Task Rows_stay_at_their_replicasets(string change)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         long before = twins.Places.RowsElsewhere;
 
         Assert.Equal("", await twins.RunAsync(change));
@@ -76,9 +76,15 @@ public sealed class SchemaChangeTests
     [InlineData("v = 'x'", "create unique index on t (k, upper(v))", "23505")]
     [InlineData("a = -1", "alter table t add z int generated always as (least(a, k)) stored references p", "23503")]
     [InlineData("a = -1", "alter table t add z int generated always as (least(a, k)) stored references g", "23503")]
+    [InlineData("a = 9999", "alter table t add check (is_small(a))", "23514")]
+    [InlineData("a = 0", "alter table t alter a set not null; alter table t alter a type int using nullif(a, 0)", "23502")]
+    [InlineData("a = -1", "alter table t add z int; create index on t (z); update t set z = 1 / (a + 1)", "22012")]
+    [InlineData("a = null", "alter table t add z int not null default 1; update t set z = a", "23502")]
+    [InlineData("a = -1", "alter table t add z unsigned; update t set z = a", "42804")]
+    [InlineData("a = -1", "alter table t add z unsigned generated always as (a) stored", "42804")]
     public async Task A_row_that_does_not_fit_is_found_at_every_replicaset(string damage, string change, string state)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         long before = twins.Places.RowsElsewhere;
         for (int place = 0; place < 3; place++)
         {
@@ -99,22 +105,36 @@ public sealed class SchemaChangeTests
     [InlineData("create unique index on t (a)")]
     [InlineData("alter table t add unique (k, a) deferrable")]
     [InlineData("alter table t add exclude using gist (k with =, int8range(id, id + 1) with &&)")]
-    [InlineData("alter table t add check (is_small(a))")]
-    [InlineData("alter table t add z bool generated always as (is_small(a)) stored")]
-    [InlineData("create index on t (is_small(a))")]
-    [InlineData("create domain small as int check (is_small(value)); alter table t add z small default 1")]
-    [InlineData("alter table t alter v type varchar(2) using v::varchar(2)")]
-    [InlineData("alter table t add z int default 1; update t set z = 2 where id < 9")]
     [InlineData("alter table t add z int default 1, add unique (id)")]
     [InlineData("create unique index on t (k, a); alter table t add foreign key (k, id) references t (k, a)")]
+    [InlineData("create unique index on t (k, a); commit; alter table t alter a type int using a + 100")]
+    [InlineData("alter table t alter a type int using (select a + 1)")]
+    [InlineData("alter table t alter a type int using is_small(a)::int")]
+    [InlineData("create unique index i on t (k, (a + 1)); drop index i; create index on t (length(v))")]
+    [InlineData("create index i on t (upper(v)); drop index i; create index on t ((a + 1))")]
+    [InlineData("alter table t add z int not null default 1; alter table t drop z; create index on t (upper(v))")]
+    [InlineData("alter table t add z int not null default 1; commit; alter table t drop z, add y serial")]
     public async Task Other_changes_move_the_table_to_the_home(string change)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
 
         Assert.Equal("", await twins.RunAsync(change));
 
         await twins.CompareAsync();
         Assert.Equal(1200, twins.RowsAtHome);
+    }
+
+    [Fact]
+    public async Task A_column_before_the_key_is_converted_at_its_replicasets()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create table u (price numeric(6, 2), id int primary key); insert into u select id / 4.0, id from t");
+        await twins.SpreadAsync();
+
+        Assert.Equal("", await twins.RunAsync("alter table u alter price type numeric(6, 1)"));
+
+        Assert.Equal("(0.3) (0.5) (0.8)", await twins.RunAsync("select price from u where id < 4 order by id"));
+        Assert.InRange(twins.RowsAtHomeOf("u"), 1, 700);
     }
 
     /// <summary>The rows are rewritten. Unlike that of a system row, their first field is not an object id.</summary>
@@ -124,7 +144,7 @@ public sealed class SchemaChangeTests
     [InlineData("date", "date '2000-01-01' + id")]
     public async Task A_primary_key_comes_and_goes_whatever_the_first_column_holds(string type, string value)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         Assert.Equal("", await twins.RunAsync($"create table heap (k {type}); insert into heap select {value} from t"));
         await twins.Places.SpreadAsync();
 
@@ -142,7 +162,7 @@ public sealed class SchemaChangeTests
     [InlineData("create unique index on pt (k, id, a)")]
     public async Task Rows_of_a_partitioned_table_stay_too(string change)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("""
             create table pt (k int, id int, a int, primary key (k, id)) partition by range (id);
             create table pt1 partition of pt for values from (0) to (500);
@@ -170,7 +190,7 @@ public sealed class SchemaChangeTests
     [InlineData("drop table pt1", "", 1)]
     public async Task A_change_of_partitions_brings_no_rows_to_the_home(string change, string state, int fullPartitions)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("""
             create table pt (k int, id int, a int, primary key (k, id)) partition by range (id);
             create table pt1 partition of pt for values from (0) to (600);
@@ -192,7 +212,7 @@ public sealed class SchemaChangeTests
     [Fact]
     public async Task A_field_that_a_dropped_index_still_orders_at_the_owners_is_not_refilled_there()
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("create unique index old on t (k, (a + 1))");
 
         Assert.Equal("", await twins.RunAsync("drop index old; create index on t (left(v, 1))"));
@@ -203,7 +223,7 @@ public sealed class SchemaChangeTests
     [Fact]
     public async Task Tables_move_to_the_home_while_a_member_is_older()
     {
-        await using Twins twins = await Twins.OpenAsync(version: "0.2.0");
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync(version: "0.2.0");
         twins.Places.IsUpgraded = false;
 
         await twins.RunAsync("alter table t alter a set not null");
@@ -217,7 +237,7 @@ public sealed class SchemaChangeTests
     [InlineData("create unique index on t (k, a)")]
     public async Task A_check_of_an_unchanged_table_sends_no_rows(string change)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         twins.Places.Calls.Clear();
 
         await twins.Spread.RunAsync(change);
@@ -230,7 +250,7 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t alter a type text")]
     public async Task A_definition_waits_for_the_rows_that_it_was_committed_with(string change)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         twins.Places.FateOf = (owner, call) => owner == "owner1" && call is "apply" or "ask" or "tell" ? Fate.IsLost : Fate.Arrives;
         await twins.RunAsync(change);
 
@@ -248,7 +268,7 @@ public sealed class SchemaChangeTests
     [InlineData("delete from t where id > 500", 500)]
     public async Task Changes_of_many_rows_go_to_an_owner_in_batches(string change, int rows)
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         twins.Places.Calls.Clear();
 
         // the statement finds more rows while its first write is on its way
@@ -263,7 +283,7 @@ public sealed class SchemaChangeTests
     [Fact]
     public async Task Wide_rows_are_locked_in_small_batches()
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("alter table t add wide text; commit; update t set wide = repeat('x', 8000)");
         twins.Places.Calls.Clear();
 
@@ -276,79 +296,12 @@ public sealed class SchemaChangeTests
     [Fact]
     public async Task A_bulk_update_that_changes_a_unique_key_reports_its_duplicate()
     {
-        await using Twins twins = await Twins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("create unique index on t (k, a)");
         string key = await twins.Spread.LinesAsync("select min(k) from t where bucket_id % 3 = 1");
 
         string outcome = await twins.RunAsync($"update t set a = case when k = {key} then 0 else a end");
 
         Assert.StartsWith("23505", outcome, StringComparison.Ordinal);
-    }
-
-    /// <summary>The same tables on three replicasets and on one.</summary>
-    private sealed class Twins(SpreadPlaces places, SqlServer single) : IAsyncDisposable
-    {
-        private readonly SqlClient alone = single.Connect();
-
-        public SpreadPlaces Places => places;
-
-        public SqlClient Spread { get; } = new(places.Bench.Session());
-
-        public long RowsAtHome => RowsAtHomeOf("t");
-
-        public static async Task<Twins> OpenAsync(string? version = null)
-        {
-            var twins = new Twins(await SpreadPlaces.OpenAsync(3, version: version), await SqlServer.StartAsync());
-            Assert.Equal("", await twins.RunAsync(Tables));
-            await twins.SpreadAsync();
-            Assert.InRange(twins.RowsAtHome, 1, 700);
-            return twins;
-        }
-
-        public long RowsAtHomeOf(params string[] tables) => places.Bench.Database.Schema.Spaces
-            .Where(space => tables.Contains(space.Name)).Sum(space => places.Bench.Database.Statistics(space.Id).Rows);
-
-        public async Task SpreadAsync()
-        {
-            await places.SpreadAsync();
-            await Poll.UntilAsync(() => places.Owners.Values.All(owner => owner.PreparedTransactions().Count == 0), "the moves end");
-        }
-
-        /// <summary>Returns the rows or the error, which must be the same on both.</summary>
-        public async Task<string> RunAsync(string sql)
-        {
-            string expected = await OutcomeAsync(alone, sql);
-            Assert.Equal(expected, await OutcomeAsync(Spread, sql).WaitAsync(Patience));
-            return expected;
-        }
-
-        /// <summary>Reading the table also brings the new definition to the owners, which must accept it.</summary>
-        public async Task CompareAsync()
-        {
-            Assert.StartsWith("(0,100,", await RunAsync("select * from t order by k, id"), StringComparison.Ordinal);
-            await RunAsync("select id from t where k = 50 and upper(v) = 'V150' and a > 9");
-            await RunAsync("select indexdef from pg_indexes where tablename = 't' order by 1");
-            await RunAsync("select pg_get_constraintdef(oid) from pg_constraint where conrelid = 't'::regclass order by 1");
-        }
-
-        public async ValueTask DisposeAsync()
-        {
-            await alone.DisposeAsync();
-            await Spread.DisposeAsync();
-            await single.DisposeAsync();
-            await places.DisposeAsync();
-        }
-
-        private static async Task<string> OutcomeAsync(SqlClient client, string sql)
-        {
-            try
-            {
-                return await client.RunAsync(sql);
-            }
-            catch (DbException error)
-            {
-                return $"{error.SqlState} {error.Message} ({error.Detail}) {error.TableName} {error.ColumnName} {error.ConstraintName}";
-            }
-        }
     }
 }

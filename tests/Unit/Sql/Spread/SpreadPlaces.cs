@@ -5,6 +5,8 @@ using Picodata.Harness.Disk;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
+using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sharding;
 
@@ -66,6 +68,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
 
     /// <summary>False: a member runs 0.2.0.</summary>
     public bool IsUpgraded { get; set; } = true;
+
+    /// <summary>After their first copy, owners apply each global row of the home's log, and so each intermediate definition.</summary>
+    public bool CopiesByLog { get; set; }
 
     /// <summary>The owners' memory for clients. To be set before the first table is spread.</summary>
     public MemoryShare OwnerMemory { get; set; } = MemoryShare.Free;
@@ -191,6 +196,29 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         }
     }
 
+    private static void ApplyImage(DatabaseImage image, GlobalCopy copy)
+    {
+        var rows = new List<(uint SpaceId, ReadOnlyMemory<byte> Tuple)>();
+        while (image.MoveNext())
+        {
+            rows.Add((image.SpaceId, image.Tuple.ToArray()));
+        }
+
+        copy.Apply(rows, new GlobalPosition(1, image.Lsn));
+    }
+
+    private static async Task ApplyLogAsync(Database home, GlobalCopy copy, long after, long last)
+    {
+        await home.WaitDurableAsync(home.AppliedLsn, CancellationToken.None);
+        using LogCatchUp log = home.OpenCatchUp(after, last)!;
+        for (; log.TryRead(1 << 20, out ReadOnlyMemory<byte> rows); after = log.LastLsn)
+        {
+            var global = new MsgPackWriter();
+            home.CopyGlobal(rows.Span, after, log.LastLsn, global);
+            copy.Apply(global.WrittenMemory, term: 1);
+        }
+    }
+
     private ExchangePeers Connect(string place, Func<SqlEngine> engine)
     {
         Network.Listen(place, new ExchangeDoor(new ExchangeService(() => engine().Outboxes), cancel => BeforeSending(cancel)));
@@ -243,15 +271,17 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
                 return;
             }
 
-            var rows = new List<(uint SpaceId, ReadOnlyMemory<byte> Tuple)>();
-            while (image.MoveNext())
-            {
-                rows.Add((image.SpaceId, image.Tuple.ToArray()));
-            }
-
             GlobalCopy copy = owners[owner].ContinueGlobalCopy();
             await copy.WaitForPreparedAsync(TimeProvider.System, CancellationToken.None);
-            copy.Apply(rows, new GlobalPosition(1, image.Lsn));
+            if (CopiesByLog && known.TryGetValue(owner, out long after))
+            {
+                await ApplyLogAsync(home, copy, after, image.Lsn);
+            }
+            else
+            {
+                ApplyImage(image, copy);
+            }
+
             known[owner] = image.Lsn;
             if (!engines.ContainsKey(owner))
             {

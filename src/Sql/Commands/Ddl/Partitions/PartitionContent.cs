@@ -118,9 +118,16 @@ internal static class PartitionContent
         public SpreadRows? OpenRows()
         {
             bool usesIndexes = bound.Accesses.Any(access => access.Relation is TableDef { Partition: not null });
-            foreach (TableDef holder in holders.Where(holder => callsRoutines || (usesIndexes && RowsInPlace.IsAltered(context, holder))))
+            foreach (TableDef holder in holders)
             {
-                context.ReadRows(holder);
+                if (usesIndexes && RowsInPlace.IsAltered(context, holder))
+                {
+                    context.ReadRows(holder);
+                }
+                else if (callsRoutines)
+                {
+                    RowsInPlace.RequireWrites(context, holder);
+                }
             }
 
             return RowsInPlace.Open(context, holders);
@@ -165,9 +172,8 @@ internal static class PartitionContent
         private ExecutablePlan Plan(SpreadRows? spread)
         {
             PlanNode plan = new Planner(context.Transaction.EstimateRows).Plan(bound);
-            return ExecutablePlan.Compile(spread is null || Array.Exists(holders, holder => RowsInPlace.IsAltered(context, holder))
-                ? plan
-                : context.Spread!.Distribute(plan, bound, context.Catalog, Array.Find(holders, context.IsSpread)!));
+            return ExecutablePlan.Compile(
+                spread is null || callsRoutines ? plan : context.Spread!.Distribute(plan, bound, context.Catalog));
         }
     }
 }
