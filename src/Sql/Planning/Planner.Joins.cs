@@ -232,8 +232,8 @@ public sealed partial class Planner
         [.. block.Units.Where((_, i) => (path.Mask & (1L << i)) != 0).SelectMany(unit => unit.Ranges)];
 
     /// <summary>Cost of finding the rows of a table by an index for each of some other rows.</summary>
-    private double LookupCost(BoundTableSource table, LookupKey lookup, double times) =>
-        times * ((lookup.Rows * RowCost) + (lookup.Probes * (DescentCost + (isSpread is not null && IsSpread(table) ? RoundTripCost : 0))));
+    private double LookupCost(BoundTableSource table, LookupKey lookup, double times) => times * ((lookup.Rows * RowCost)
+        + (lookup.Probes * (DescentCost + (spreadTables is not null && IsSpread(table) ? RoundTripCost : 0))));
 
     private static double LoopUnitCost(Unit unit) => unit.Requires != 0 ? unit.Cost : unit.Rows * LoopCost;
 

@@ -13,8 +13,8 @@ public sealed partial class Planner
         StackGuard.Check();
         return source switch
         {
-            BoundTableSource { Table: var table } when isSpread is null => IsForOwner && table.Spread is not null,
-            BoundTableSource { Table: var table } => table.Holders.Any(holder => isSpread(holder.SpaceId)),
+            BoundTableSource { Table: var table } when spreadTables is null => IsForOwner && table.Spread is not null,
+            BoundTableSource { Table: var table } => table.Holders.Any(holder => spreadTables.IsSpread(holder.SpaceId)),
             BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
             _ => false,
         };

@@ -16,7 +16,7 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed partial class Planner
 {
-    private readonly Func<uint, bool>? isSpread;
+    private readonly ISpreadTables? spreadTables;
     private readonly Dictionary<BoundRange, int[]> usage = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<BoundRange, BoundExpression[]> substitutions = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<BoundCte, PlannedCte> ctes = new(ReferenceEqualityComparer.Instance);
@@ -27,17 +27,16 @@ public sealed partial class Planner
     private int nextCte;
 
     /// <param name="estimateRows">Rows of a space, roughly (<see cref="Storage.Transaction.EstimateRows"/>); only asked where it can matter.</param>
-    /// <param name="isSpread">Tells spaces whose rows are at other instances too; null when there are none.</param>
-    public Planner(Func<uint, long> estimateRows, Func<uint, bool>? isSpread = null)
+    /// <param name="spreadTables">Null when no rows are at other replicasets.</param>
+    public Planner(Func<uint, long> estimateRows, ISpreadTables? spreadTables = null)
     {
         Partitions = new PartitionCosts(this, estimateRows);
-        this.isSpread = isSpread;
+        this.spreadTables = spreadTables;
     }
 
-    /// <summary>Gives the indexes by which a table may be read.</summary>
-    internal Func<TableDef, IReadOnlyList<TableIndex>> IndexesOf { get; init; } = static table => table.Indexes;
-
     private PartitionCosts Partitions { get; }
+
+    private IReadOnlyList<TableIndex> IndexesOf(TableDef table) => spreadTables?.IndexesOf(table) ?? table.Indexes;
 
     /// <summary>The plan of a statement. Columns are those of <see cref="BoundStatement.ResultColumns"/>.</summary>
     public PlanNode Plan(BoundStatement statement) => statement switch

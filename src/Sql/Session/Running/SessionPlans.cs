@@ -267,11 +267,10 @@ internal sealed class SessionPlans(
             MaterializedViewAccess.Check(access, statement.NewTable);
         }
 
-        var planner = new Planner(spread.RowsOf, engine.Options.Shards is null ? null : spread.IsSpread)
+        var planner = new Planner(spread.RowsOf, engine.Options.Shards is null ? null : spread)
         {
             Statistics = engine.StatisticsOf,
             IsForOwner = transaction.IsDirect,
-            IndexesOf = spread.IndexesOf,
         };
         PlanNode whole = planner.Plan(bound);
         HomeObstacle? obstacle = null;

@@ -19,7 +19,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class SpreadStatements(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
-    StatementThreads threads, StatementLimits limits, DirectAdmission? direct) : ISpreadStatements
+    StatementThreads threads, StatementLimits limits, DirectAdmission? direct) : ISpreadStatements, ISpreadTables
 {
     /// <summary>What a statement does with those of its tables that are spread for its transaction.</summary>
     private delegate (List<ShardAccess> Accesses, bool ReadsOthers) Accesses(SpreadTable[] spread);
@@ -222,7 +222,6 @@ internal sealed class SpreadStatements(
             LeastExchanged = engine.Options.LeastExchanged,
         }.Rewrite(plan, bound);
 
-    /// <summary>The indexes that all places of a table have.</summary>
     public IReadOnlyList<TableIndex> IndexesOf(TableDef table) =>
         FindAltered(table.SpaceId) is { } known ? [.. table.Indexes.Where(index => known.HasIndex(index.Storage))] : table.Indexes;
 

@@ -1,0 +1,10 @@
+namespace Picodata.Sql;
+
+/// <summary>What the planner must know of the tables that have rows at other replicasets.</summary>
+public interface ISpreadTables
+{
+    bool IsSpread(uint spaceId);
+
+    /// <summary>The indexes that all places of a table have.</summary>
+    IReadOnlyList<TableIndex> IndexesOf(TableDef table);
+}
