@@ -35,7 +35,9 @@ internal static class RowAddress
             return null;
         }
 
-        IEnumerable<int> ordinals = RowKeys.LacksRowIds(table) ? table.RowKey : primary.Parts.Select(part => part.Ordinal);
+        IEnumerable<int> ordinals = RowKeys.LacksRowIds(table) ? table.RowKey
+            : RowKeys.IdOrdinal(table) is >= 0 and var rowId ? [rowId]
+            : primary.Parts.Select(part => part.Ordinal);
         BoundExpression[] key = [.. ordinals.Select(range.ValueOf)];
         if (key is [{ Type.IsInteger: true }])
         {

@@ -56,7 +56,7 @@ public sealed class SpreadObstacle
         Cause.Unlogged => $"{Recreate} that is not UNLOGGED",
         Cause.ForeignFormat => $"{Recreate} that is made by CREATE TABLE",
         Cause.KeyType => $"{Recreate} that is DISTRIBUTED BY an integer, text, uuid or date column",
-        Cause.NoPrimaryKey => $"add a primary key that contains ({Key})",
+        Cause.NoPrimaryKey => $"use ALTER COLUMN ... SET NOT NULL on ({Key}), or add a primary key that contains ({Key})",
         Cause.UniqueKey => $"replace \"{culprit}\" by a key that contains ({Key}), or {Recreate} with another DISTRIBUTED BY",
         Cause.Exclusion => $"drop constraint \"{culprit}\"",
         _ => $"replace \"{culprit}\" by a key that is NOT DEFERRABLE",

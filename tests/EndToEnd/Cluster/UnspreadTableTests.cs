@@ -35,7 +35,7 @@ public sealed class UnspreadTableTests : IDisposable
 
         await DirectCluster.RunAsync(client, "ALTER SYSTEM SET rebalancer_enabled = true");
         await cluster.UntilAsync("the metric names both tables", async () => (await Scraped.FromAsync(door)).Sum(Metric) == 2);
-        const string Remedy = "add a primary key that contains (id)";
+        const string Remedy = "use ALTER COLUMN ... SET NOT NULL on (id), or add a primary key that contains (id)";
         Assert.Equal(1, (await Scraped.FromAsync(door)).Sum(Metric, "table=\"visits\"", "\"no_primary_key\"", $"remedy=\"{Remedy}\""));
         Assert.Equal(
             [$"table \"visits\" stays on the home replicaset: it has DISTRIBUTED BY and no primary key / {Remedy}"],

@@ -87,6 +87,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature SchemaChangesAtOwners { get; } = new("checking and filling rows at their owners", Releases.V030);
 
+    public static ClusterFeature SpreadWithoutKey { get; } = new("spreading a table without a primary key", Releases.V030);
+
     public static ClusterFeature Placement { get; } = new("placing a database or schema at a replicaset", Releases.V030);
 
     public static ClusterFeature MissingValues { get; } = new("adding a column without rewriting the rows", Releases.V030);

@@ -110,7 +110,46 @@ internal sealed partial class AlterTable
         }
 
         int ordinal = table.FindColumn(CreateTable.RowIdColumn) is >= 0 and var found && table.Columns[found].IsHidden ? found : AddRowId();
-        KeepRowsBy(table.PrimaryIndex!.Name, [new IndexPart(ordinal, false)]);
+        KeepRowsByRowId(ordinal, IsDistributedByKey || table.IsUnlogged ? [] : table.Distribution.Columns);
+    }
+
+    /// <summary>SET NOT NULL and DROP NOT NULL, which decide whether the distribution key can follow the row id.</summary>
+    private void ChangeNotNull(int ordinal, bool isNotNull)
+    {
+        if (!isNotNull)
+        {
+            TakeOutOfRowIdKey(ordinal);
+        }
+
+        SetNotNull(ordinal, isNotNull);
+
+        // A placed table needs no other key, and would have to come to the home for one.
+        if (isNotNull && table is { IsUnlogged: false, Replicaset: null } && RowIdBeside(ordinal) is { } rowId)
+        {
+            Reload();
+            KeepRowsByRowId(rowId, table.Distribution.Columns);
+        }
+    }
+
+    private void TakeOutOfRowIdKey(int ordinal)
+    {
+        if (RowIdBeside(ordinal) is { } rowId)
+        {
+            KeepRowsByRowId(rowId, []);
+        }
+    }
+
+    /// <summary>The ordinal of the row id if that identifies the rows, and a column is in the distribution key; otherwise null.</summary>
+    private int? RowIdBeside(int ordinal) =>
+        table.Distribution.Columns.Contains(ordinal) && RowKeys.IdOrdinal(table) is >= 0 and var rowId ? rowId : null;
+
+    private void KeepRowsByRowId(int rowId, IReadOnlyList<int> distribution)
+    {
+        IndexPart[] parts = RowIdKey.Parts(context, table.Columns, rowId, distribution);
+        if (hasLostKey || !parts.Select(part => part.Ordinal).SequenceEqual(table.PrimaryIndex!.Ordinals))
+        {
+            KeepRowsBy(table.PrimaryIndex!.Name, parts);
+        }
     }
 
     /// <summary>Numbers the rows in their present order; gives the new column's ordinal.</summary>

@@ -198,7 +198,7 @@ internal sealed partial class AlterTable
                 SetDefault(change);
                 break;
             case AlterNotNullAction change:
-                SetNotNull(Ordinal(change.Column), change.IsNotNull);
+                ChangeNotNull(Ordinal(change.Column), change.IsNotNull);
                 break;
             case AlterTypeAction change:
                 ChangeType(change);
@@ -342,6 +342,7 @@ internal sealed partial class AlterTable
             return;
         }
 
+        TakeOutOfRowIdKey(ordinal);
         if (table.Columns[ordinal].IsHidden || (table.PrimaryIndex!.Ordinals.Contains(ordinal) && table.Distribution.Columns.Contains(ordinal) && !IsDistributedByKey))
         {
             throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" cannot be dropped: it is used to identify and distribute rows", position: drop.Position);

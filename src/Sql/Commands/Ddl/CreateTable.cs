@@ -385,6 +385,7 @@ internal sealed class CreateTable
         bool isUnlogged = statement.IsUnlogged || statement.IsTemporary;
         bool hasKey = columns[key![0].Ordinal].Name != RowIdColumn;
         Distribution distribution = DistributionOf();
+        key = hasKey || isUnlogged ? key : RowIdKey.Parts(context, columns, key[0].Ordinal, distribution.Columns);
         MemberVersions.RequireTypes(context.Transaction, columns);
         context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), isUnlogged, columns));
         string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{RowIdColumn}_idx", taken, name);

@@ -23,6 +23,8 @@ CREATE INDEX item_price ON item (price DESC, name) INCLUDE (unit);
 CREATE INDEX item_name ON item USING gin (name gin_trgm_ops);
 CREATE TABLE keyless (a int, b text);
 INSERT INTO keyless VALUES (1, 'twice'), (1, 'twice'), (NULL, NULL);
+CREATE TABLE visit (shop int NOT NULL, what text) DISTRIBUTED BY (shop) :placed;
+INSERT INTO visit SELECT g % 20, 'twice' FROM generate_series(1, 40) AS x(g);
 CREATE TABLE seat (id int PRIMARY KEY, place int UNIQUE DEFERRABLE INITIALLY DEFERRED, tag text UNIQUE NULLS NOT DISTINCT, next int REFERENCES seat);
 INSERT INTO seat VALUES (1, 1, NULL, 2), (2, 2, 'b', 1);
 CREATE TABLE booking (
@@ -57,6 +59,7 @@ CREATE INDEX CONCURRENTLY part_second ON part ((item + weight)) WHERE n = 2;
 UPDATE part SET weight = 3 WHERE item = 50;
 ALTER TABLE booking ADD CONSTRAINT booking_gap EXCLUDE USING gist (int4range(id, id + 1) WITH &&, room WITH <>) DEFERRABLE;
 INSERT INTO booking VALUES (3, 1, '[10,15)', NULL);
+UPDATE visit SET shop = shop + 100 WHERE shop < 5;
 TRUNCATE emptied;
 INSERT INTO emptied SELECT generate_series(101, 110);
 DROP TABLE dropped;
@@ -83,6 +86,8 @@ DELETE FROM item WHERE id <= 5
 SELECT count(*) FROM part => 100
 INSERT INTO keyless VALUES (1, 'twice')
 SELECT count(*) FROM keyless WHERE a = 1 => 3
+INSERT INTO visit VALUES (101, 'twice')
+SELECT count(*) || ' ' || count(DISTINCT ctid) || ' ' || count(*) FILTER (WHERE shop = 101) FROM visit => 41 41 3
 UPDATE seat SET place = 3 - place
 INSERT INTO seat VALUES (3, 3, NULL, 1) => 23505
 INSERT INTO booking VALUES (4, 1, '[4,6)', NULL) => 23P01

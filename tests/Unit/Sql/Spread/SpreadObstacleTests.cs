@@ -36,6 +36,12 @@ public sealed class SpreadObstacleTests
     [InlineData(
         "create table t (k int, n int) partition by list (n) distributed by (k); create table p partition of t for values in (1)",
         "no_primary_key", "it has DISTRIBUTED BY and no primary key", "alter table t add primary key (k, n)")]
+    [InlineData(
+        "create table t (k int, n int) distributed by (k)", "no_primary_key", "it has DISTRIBUTED BY and no primary key",
+        "alter table t alter k set not null")]
+    [InlineData(
+        "create table t (k int, n int) partition by list (n) distributed by (k); create table p partition of t for values in (1)",
+        "no_primary_key", "it has DISTRIBUTED BY and no primary key", "alter table t alter k set not null")]
     public async Task The_remedy_makes_the_table_spread(string definition, string reason, string message, string remedy)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);

@@ -76,7 +76,7 @@ internal sealed class SpreadTwins(SpreadPlaces places, SqlServer single) : IAsyn
 
     private static string Start(string outcome) => outcome[..Math.Min(outcome.Length, 500)];
 
-    private static async Task<string> OutcomeAsync(SqlClient client, string sql)
+    public static async Task<string> OutcomeAsync(SqlClient client, string sql)
     {
         try
         {
