@@ -408,6 +408,17 @@ public sealed class SequenceDef : Relation
 
     public override RelationKind Kind => RelationKind.Sequence;
 
+    /// <summary>Throws 0A000 if it gives row ids, and no index would refuse a repeated one. Two rows would have the same ctid.</summary>
+    internal void RequireMayRepeat(CatalogSnapshot catalog)
+    {
+        if (IsRowId && catalog.FindRelation(OwnerTableOid) is TableDef { PrimaryKeyName: null, PrimaryIndex.Parts.Count: > 1 } table)
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, $"sequence \"{Name}\" must not repeat a value: it numbers the rows of \"{table.Name}\"",
+                hint: "Use TRUNCATE ... RESTART IDENTITY to number an empty table anew.");
+        }
+    }
+
     /// <summary>The column that owns it; null when none does.</summary>
     internal ColumnDef? OwnerColumnIn(CatalogSnapshot catalog) => catalog.FindRelation(OwnerTableOid)?.Columns.ElementAtOrDefault(OwnerColumnNumber - 1);
 }

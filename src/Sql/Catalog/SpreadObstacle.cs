@@ -45,7 +45,9 @@ public sealed class SpreadObstacle
         Cause.Unlogged => "it is UNLOGGED",
         Cause.ForeignFormat => "another program has created it",
         Cause.KeyType => $"the type of column \"{culprit}\" cannot be in a distribution key",
-        Cause.NoPrimaryKey => "it has DISTRIBUTED BY and no primary key",
+        Cause.NoPrimaryKey when table.Distribution.Columns.Any(ordinal => table.Columns[ordinal].IsNullable) =>
+            $"it has no primary key, and its distribution key ({Key}) is not declared NOT NULL",
+        Cause.NoPrimaryKey => $"it has no primary key, and its row ids do not include the distribution key ({Key}) yet",
         Cause.UniqueKey => $"key \"{culprit}\" does not contain the distribution key ({Key})",
         Cause.Exclusion => $"it has exclusion constraint \"{culprit}\"",
         _ => $"key \"{culprit}\" is deferrable",

@@ -102,6 +102,7 @@ internal sealed class SessionSequences(
     {
         evaluation.RequireHome();
         SequenceDef sequence = Find(sequenceOid, AccessCommand.SetValue);
+        sequence.RequireMayRepeat(transaction.Catalog.Catalog);
         if (value < sequence.Minimum || value > sequence.Maximum)
         {
             throw new DbException(SqlStates.NumericValueOutOfRange, $"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Minimum}..{sequence.Maximum})");

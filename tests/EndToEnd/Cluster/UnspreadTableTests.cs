@@ -37,8 +37,9 @@ public sealed class UnspreadTableTests : IDisposable
         await cluster.UntilAsync("the metric names both tables", async () => (await Scraped.FromAsync(door)).Sum(Metric) == 2);
         const string Remedy = "use ALTER COLUMN ... SET NOT NULL on (id), or add a primary key that contains (id)";
         Assert.Equal(1, (await Scraped.FromAsync(door)).Sum(Metric, "table=\"visits\"", "\"no_primary_key\"", $"remedy=\"{Remedy}\""));
+        const string Cause = "it has no primary key, and its distribution key (id) is not declared NOT NULL";
         Assert.Equal(
-            [$"table \"visits\" stays on the home replicaset: it has DISTRIBUTED BY and no primary key / {Remedy}"],
+            [$"table \"visits\" stays on the home replicaset: {Cause} / {Remedy}"],
             await NoticesAsync(client, "EXPLAIN INSERT INTO visits_1 VALUES (1, 1)"));
         Assert.StartsWith(
             "table \"users\" stays on the home replicaset: key \"users_email_key\" does not contain the distribution key (id) / replace",

@@ -116,32 +116,41 @@ internal sealed partial class AlterTable
     /// <summary>SET NOT NULL and DROP NOT NULL, which decide whether the distribution key can follow the row id.</summary>
     private void ChangeNotNull(int ordinal, bool isNotNull)
     {
-        if (!isNotNull)
+        int rowId = table.Distribution.Columns.Contains(ordinal) ? RowKeys.IdOrdinal(table) : -1;
+        if (rowId >= 0 && !isNotNull)
         {
-            TakeOutOfRowIdKey(ordinal);
+            KeepRowsByRowId(rowId, []);
         }
 
         SetNotNull(ordinal, isNotNull);
 
         // A placed table needs no other key, and would have to come to the home for one.
-        if (isNotNull && table is { IsUnlogged: false, Replicaset: null } && RowIdBeside(ordinal) is { } rowId)
+        if (rowId >= 0 && isNotNull && table is { IsUnlogged: false, Replicaset: null })
         {
             Reload();
             KeepRowsByRowId(rowId, table.Distribution.Columns);
         }
     }
 
-    private void TakeOutOfRowIdKey(int ordinal)
+    /// <summary>Distributes the table by its key when a column outside that key is dropped from the distribution key.</summary>
+    private void StopDistributingBy(int ordinal)
     {
-        if (RowIdBeside(ordinal) is { } rowId)
+        int rowId = RowKeys.IdOrdinal(table);
+        int[] key = rowId >= 0 ? [rowId] : [.. table.PrimaryIndex!.Parts.Select(part => part.Ordinal)];
+        if (!table.Distribution.Columns.Contains(ordinal) || key.Contains(ordinal))
+        {
+            return;
+        }
+
+        context.NeedRows(table);
+        Distribution byKey = table.Distribution with { Columns = key };
+        context.PutPicoTable(table.SpaceId, table.Name, byKey, table.Columns, table.Owner, table.IsUnlogged);
+        Reload();
+        if (rowId >= 0)
         {
             KeepRowsByRowId(rowId, []);
         }
     }
-
-    /// <summary>The ordinal of the row id if that identifies the rows, and a column is in the distribution key; otherwise null.</summary>
-    private int? RowIdBeside(int ordinal) =>
-        table.Distribution.Columns.Contains(ordinal) && RowKeys.IdOrdinal(table) is >= 0 and var rowId ? rowId : null;
 
     private void KeepRowsByRowId(int rowId, IReadOnlyList<int> distribution)
     {

@@ -342,7 +342,7 @@ internal sealed partial class AlterTable
             return;
         }
 
-        TakeOutOfRowIdKey(ordinal);
+        StopDistributingBy(ordinal);
         if (table.Columns[ordinal].IsHidden || (table.PrimaryIndex!.Ordinals.Contains(ordinal) && table.Distribution.Columns.Contains(ordinal) && !IsDistributedByKey))
         {
             throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" cannot be dropped: it is used to identify and distribute rows", position: drop.Position);

@@ -135,6 +135,11 @@ internal static partial class SequenceDdl
             throw new DbException(SqlStates.FeatureNotSupported, "cannot change ownership of identity sequence");
         }
 
+        if (options is { IsRestart: true } or { IsCycle: true } or { Increment: < 0 })
+        {
+            old.RequireMayRepeat(context.Catalog);
+        }
+
         SequenceDef sequence = Make(old.SequenceId, old.Name, old.Owner, options, old);
         if (options.Restart < sequence.Minimum || options.Restart > sequence.Maximum)
         {

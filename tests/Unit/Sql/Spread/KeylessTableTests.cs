@@ -56,7 +56,8 @@ public sealed class KeylessTableTests
     [InlineData(Plain, "alter table t alter k drop not null; commit; alter table t alter k set not null", true)]
     [InlineData(Plain, "begin; update t set k = -k; alter table t alter k drop not null, alter k set not null; commit", true)]
     [InlineData(Plain, "begin; alter table t alter k drop not null; rollback", true)]
-    [InlineData(Plain, "alter table t drop k", false)]
+    [InlineData(Plain, "alter table t drop k", true)]
+    [InlineData(Partitioned, "alter table t drop k", true)]
     [InlineData(Plain, "alter table t alter k type bigint, drop v, add z serial; alter table t rename k to j", true)]
     [InlineData(Plain, "alter table t add z serial, add primary key (k, z)", true)]
     [InlineData(Plain, "alter table t add z serial, add primary key (k, z); commit; alter table t drop constraint t_pkey", true)]
@@ -87,7 +88,8 @@ public sealed class KeylessTableTests
         await client.RunAsync($"{Plain.Replace("@", "distributed by (k)")}; alter table t alter k set not null");
         places.SpreadsTier = true;
 
-        Assert.Equal("no_primary_key", Assert.Single(places.Bench.Engine.SpreadObstacles).Reason);
+        Assert.EndsWith(
+            "its row ids do not include the distribution key (k) yet", Assert.Single(places.Bench.Engine.SpreadObstacles).Message);
     }
 
     [Theory]
@@ -105,6 +107,25 @@ public sealed class KeylessTableTests
         Assert.Equal("2", await client.LinesAsync($"select count(*) from t where k = {one}"));
         await client.RunAsync($"update t set k = {other}");
         Assert.Equal("3", await client.LinesAsync($"select count(*) from t where k = {other}"));
+    }
+
+    [Theory]
+    [InlineData("alter sequence t__rowid_seq restart")]
+    [InlineData("alter sequence t__rowid_seq cycle")]
+    [InlineData("alter sequence t__rowid_seq increment -1")]
+    [InlineData("select setval('t__rowid_seq', 1, false)")]
+    public async Task Its_row_ids_cannot_be_repeated(string change)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync("create table t (k int not null) distributed by (k); insert into t values (1), (2)");
+
+        Assert.Null(await client.TryAsync(change, "0A000"));
+
+        await client.RunAsync("alter sequence t__rowid_seq cache 10; insert into t values (3)");
+        Assert.Equal("3", await client.LinesAsync("select count(distinct ctid) from t"));
+        await client.RunAsync("truncate t restart identity; insert into t values (4)");
+        Assert.Equal("(0,1)", await client.LinesAsync("select ctid from t"));
     }
 
     [Fact]

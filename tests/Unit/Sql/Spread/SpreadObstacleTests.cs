@@ -6,6 +6,8 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>A table that cannot be spread is named, with its reason and a remedy that works.</summary>
 public sealed class SpreadObstacleTests
 {
+    private const string Nullable = "it has no primary key, and its distribution key (k) is not declared NOT NULL";
+
     [Theory]
     [InlineData(
         "create table t (k int primary key, email text unique)", "unique_key",
@@ -16,7 +18,7 @@ public sealed class SpreadObstacleTests
         "key \"t_pkey\" does not contain the distribution key (k)",
         "alter table t drop constraint t_pkey, add primary key (k, n)")]
     [InlineData(
-        "create table t (k int, n int) distributed by (k)", "no_primary_key", "it has DISTRIBUTED BY and no primary key",
+        "create table t (k int, n int) distributed by (k)", "no_primary_key", Nullable,
         "alter table t add primary key (k, n)")]
     [InlineData(
         "create table t (k int primary key, n int, unique (k, n) deferrable)", "deferrable_key", "key \"t_k_n_key\" is deferrable",
@@ -35,13 +37,17 @@ public sealed class SpreadObstacleTests
         "create table u (k int primary key); insert into u select k from t; drop table t")]
     [InlineData(
         "create table t (k int, n int) partition by list (n) distributed by (k); create table p partition of t for values in (1)",
-        "no_primary_key", "it has DISTRIBUTED BY and no primary key", "alter table t add primary key (k, n)")]
+        "no_primary_key", Nullable, "alter table t add primary key (k, n)")]
     [InlineData(
-        "create table t (k int, n int) distributed by (k)", "no_primary_key", "it has DISTRIBUTED BY and no primary key",
+        "create table t (k int, n int) distributed by (k)", "no_primary_key", Nullable,
         "alter table t alter k set not null")]
     [InlineData(
         "create table t (k int, n int) partition by list (n) distributed by (k); create table p partition of t for values in (1)",
-        "no_primary_key", "it has DISTRIBUTED BY and no primary key", "alter table t alter k set not null")]
+        "no_primary_key", Nullable, "alter table t alter k set not null")]
+    [InlineData(
+        "create table t (k int, n int primary key) distributed by (k)", "unique_key",
+        "key \"t_pkey\" does not contain the distribution key (k)", "alter table t drop k")]
+    [InlineData("create table t (k int, n int) distributed by (k)", "no_primary_key", Nullable, "alter table t drop k")]
     public async Task The_remedy_makes_the_table_spread(string definition, string reason, string message, string remedy)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
