@@ -11,4 +11,7 @@ public enum InstanceKind
 
     /// <summary>As <see cref="OwnerPrimary"/>, and the first database is placed at that owner.</summary>
     PlacedPrimary,
+
+    /// <summary>As <see cref="OwnerPrimary"/>. A second owner has the other half of the buckets, and the home has none.</summary>
+    OneOfTwoOwners,
 }

@@ -4,7 +4,10 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>An instance of each <see cref="InstanceKind"/>. The home has a quarter of the buckets, and one owner the rest. Clients connect to one of the instances.</summary>
+/// <summary>
+/// An instance of each <see cref="InstanceKind"/>. Clients connect to one of them. Unless the kind says otherwise, the home has a quarter
+/// of the buckets, and one owner the rest.
+/// </summary>
 internal sealed class MixedCluster : IAsyncDisposable
 {
     private const string Configuration = """
@@ -19,13 +22,21 @@ internal sealed class MixedCluster : IAsyncDisposable
               bucket_count: 0
         """;
 
+    /// <summary>Each instance with its replicaset and that replicaset's primary.</summary>
+    private static readonly string[] Members =
+    [
+        "i1 default_1 i1", "i2 default_1 i1", "i3 default_2 i3", "i4 default_2 i3", "i5 router_1 i5", "i6 default_3 i6", "i7 default_3 i6",
+    ];
+
     private readonly TempDirectory directory = new();
-    private readonly string[] doors = [.. Enumerable.Range(0, 5).Select(_ => $"127.0.0.1:{Ports.Next()}")];
+    private readonly string[] doors;
+    private readonly bool hasTwoOwners;
 
     private MixedCluster(InstanceKind kind)
     {
-        IsPlaced = kind == InstanceKind.PlacedPrimary;
-        EntryName = $"i{(int)(IsPlaced ? InstanceKind.OwnerPrimary : kind) + 1}";
+        (IsPlaced, hasTwoOwners) = (kind == InstanceKind.PlacedPrimary, kind == InstanceKind.OneOfTwoOwners);
+        EntryName = $"i{(int)(IsPlaced || hasTwoOwners ? InstanceKind.OwnerPrimary : kind) + 1}";
+        doors = [.. Enumerable.Range(0, hasTwoOwners ? 7 : 5).Select(_ => $"127.0.0.1:{Ports.Next()}")];
     }
 
     /// <summary>All, or those that <c>PICODATA_KINDS</c> names.</summary>
@@ -80,9 +91,14 @@ internal sealed class MixedCluster : IAsyncDisposable
     public async Task<double> CountDirectAsync(string instance) =>
         (await Scraped.FromAsync(doors[int.Parse(instance[1..]) - 1])).Sum("pico_sql_direct_statements_total");
 
+    /// <summary>True when each owner has buckets of a table. With two owners, the home must have none.</summary>
+    public async Task<bool> HasMovedAsync(string table) => await ClusterProcesses.HasMovedAsync(Admin, table)
+        && (!hasTwoOwners || (await ClusterProcesses.HasMovedAsync(Admin, table, "default_3")
+            && !await ClusterProcesses.HasMovedAsync(Admin, table, "default_1")));
+
     /// <summary>Throws unless each instance still is of its kind.</summary>
     public async Task CheckKindsAsync() => Assert.Equal(
-        ["i1 default_1 i1", "i2 default_1 i1", "i3 default_2 i3", "i4 default_2 i3", "i5 router_1 i5"],
+        Members.Take(doors.Length),
         await ListAsync("SELECT concat_ws(' ', i.name, r.name, r.current_master_name) FROM _pico_instance i JOIN _pico_replicaset r ON r.name = i.replicaset_name ORDER BY 1"));
 
     public async ValueTask DisposeAsync()
@@ -104,8 +120,9 @@ internal sealed class MixedCluster : IAsyncDisposable
         await RunAsync("SET sql_vdbe_opcode_max = 0; SET sql_motion_row_max = 0");
         await SetPasswordAsync("admin");
 
-        // so the keys 1 to 4, which scripts use most, are the owner's
-        await RunAsync("UPDATE _pico_replicaset SET weight = 3 WHERE name = 'default_2'");
+        // With one owner, the keys 1 to 4, which scripts use most, are the owner's.
+        (int weight, string replicaset) = hasTwoOwners ? (0, "default_1") : (3, "default_2");
+        await RunAsync($"UPDATE _pico_replicaset SET weight = {weight} WHERE name = '{replicaset}'");
         await RunAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await Processes.UntilAsync("two replicasets have buckets", async () =>
             await RunAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active' AND target_replicaset_name IS NULL") is 2L);

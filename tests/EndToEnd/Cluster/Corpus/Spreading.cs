@@ -40,7 +40,7 @@ internal sealed class Spreading(MixedCluster cluster)
         foreach (string[] table in (await cluster.ListAsync(Sharded)).Select(line => line.Split('\t')))
         {
             (string oid, string name, string key) = (table[0], table[1], table[2]);
-            if (!await ClusterProcesses.HasMovedAsync(cluster.Admin, name))
+            if (!await cluster.HasMovedAsync(name))
             {
                 if (await cluster.RunAsync(MustBeSpread(oid, key)) is false)
                 {
@@ -48,7 +48,7 @@ internal sealed class Spreading(MixedCluster cluster)
                 }
 
                 await WakeMoverAsync();
-                await cluster.Processes.UntilAsync($"{name} is spread", () => ClusterProcesses.HasMovedAsync(cluster.Admin, name));
+                await cluster.Processes.UntilAsync($"{name} is spread", () => cluster.HasMovedAsync(name));
             }
 
             spread.Add(oid);
