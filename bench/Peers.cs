@@ -130,6 +130,9 @@ internal sealed class PicodataPeer(string root, int httpPort = 0) : SqlPeer
 
     private readonly int iprotoPort = Shell.FreePort();
 
+    /// <summary>The program that it runs.</summary>
+    public string Server { get; init; } = Path.Combine(Shell.FindRoot(), "picodata");
+
     public string DataDirectory => directory;
 
     public override string Name => "Picodata.NET";
@@ -146,7 +149,7 @@ internal sealed class PicodataPeer(string root, int httpPort = 0) : SqlPeer
         string log = directory + ".log";
         var watch = Stopwatch.StartNew();
         Process = Shell.Start(
-            log, "/usr/bin/env", "PICODATA_ADMIN_PASSWORD=" + Password, Path.Combine(Shell.FindRoot(), "picodata"), "run", "--instance-dir", directory,
+            log, "/usr/bin/env", "PICODATA_ADMIN_PASSWORD=" + Password, Server, "run", "--instance-dir", directory,
             "--pg-listen", $"127.0.0.1:{Port}", "--iproto-listen", $"127.0.0.1:{iprotoPort}", "--memtx-memory", "12G",
             "-c", httpPort == 0 ? "instance.http.enabled=false" : $"instance.http.listen=127.0.0.1:{httpPort}", "--log-level", "warn");
         Shell.Await(Process, log, () => Query("SELECT 1") is not null);

@@ -4,14 +4,15 @@ using System.Text.RegularExpressions;
 namespace Picodata.Bench;
 
 /// <summary>pgbench -S, -N and TPC-B-like against both servers in turn; the ratio of transactions a second.</summary>
-internal sealed partial class PgBenchRuns(string root, int seconds)
+/// <param name="against">Another build's server, which takes the place of PostgreSQL.</param>
+internal sealed partial class PgBenchRuns(string root, int seconds, string? against)
 {
     private const int Scale = 10, Rounds = 5;
 
     public void Run()
     {
         using SqlPeer ours = new PicodataPeer(root);
-        using SqlPeer theirs = new PostgresPeer(root);
+        using SqlPeer theirs = against is null ? new PostgresPeer(root) : new PicodataPeer(root) { Server = against };
         foreach (SqlPeer peer in new[] { ours, theirs })
         {
             peer.Start();
@@ -19,6 +20,11 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
         }
 
         Warm(ours, seconds);
+        if (against is not null)
+        {
+            Warm(theirs, seconds);
+        }
+
         foreach ((int clients, string mode) in new[] { (8, "simple"), (8, "extended"), (8, "prepared"), (1, "simple"), (1, "prepared") })
         {
             foreach ((string name, string[] flags) in new (string, string[])[] { ("-S", ["-S"]), ("-N", ["-N"]), ("TPC-B-like", []) })
@@ -30,13 +36,13 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
     }
 
     /// <summary>Prints the median ratio of <see cref="Rounds"/> pairs of runs.</summary>
-    private static void Race(string title, SqlPeer ours, SqlPeer theirs, Func<SqlPeer, double> run)
+    private void Race(string title, SqlPeer ours, SqlPeer theirs, Func<SqlPeer, double> run)
     {
         (double Ours, double Theirs)[] rounds = [.. Enumerable.Range(0, Rounds).Select(_ => (run(ours), run(theirs)))];
         double[] ratios = [.. rounds.Select(round => round.Ours / round.Theirs)];
         (double a, double b) = (Ratios.Median(rounds.Select(round => round.Ours)), Ratios.Median(rounds.Select(round => round.Theirs)));
-        string ratio = Ratios.Of(title, Ratios.Median(ratios));
-        Console.WriteLine($"   {title,-33}{a,9:N0} tps against {b,9:N0}: {ratio} PostgreSQL ({ratios.Min():F2} to {ratios.Max():F2})");
+        (string ratio, string peer) = (Ratios.Of(title, Ratios.Median(ratios)), against is null ? "PostgreSQL" : "the other build");
+        Console.WriteLine($"   {title,-33}{a,9:N0} tps against {b,9:N0}: {ratio} {peer} ({ratios.Min():F2} to {ratios.Max():F2})");
     }
 
     /// <summary>The runtime takes a tenth of the machine for the first half minute of a load, to translate it with what it has learned.</summary>

@@ -20,7 +20,7 @@ string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefau
 string? workload = args.SkipWhile(argument => argument != "--workload").ElementAtOrDefault(1);
 (string Name, Action<string> Run)[] sections =
 [
-    ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
+    ("pgbench", root => new PgBenchRuns(root, seconds, against).Run()),
     ("analysis", root => new AnalysisRun(root).Run()),
     ("tpch", root => new TpchRun(root).Run()),
     ("everyday", root => new EverydayRun(root, Number("--rows", 1_000_000)).Run()),
