@@ -22,7 +22,6 @@ public sealed class DdlMomentTests
     [Theory]
     [InlineData("insert into t values (2, -2)", "alter table t add constraint positive check (v > 0)", SqlStates.CheckViolation, "(2,-2)")]
     [InlineData("insert into t values (2, null)", "alter table t alter column v set not null", SqlStates.NotNullViolation, "(2,-)")]
-    [InlineData("insert into t values (2, 2)", "alter table t alter column v type text", null, "(2,2)")]
     [InlineData("alter table t add column b int default 7", "alter table t add column c int default 8", null, "(1,1,7,8)")]
     [InlineData("alter table t add constraint positive check (v > 0)", "comment on table t is 'x'", null, "(1,1)")]
     public async Task What_is_committed_before_the_lock_counts(string meanwhile, string statement, string? refusal, string row)
@@ -57,10 +56,34 @@ public sealed class DdlMomentTests
         }
     }
 
+    /// <summary>A conversion opens a new view after its lock, so it needs no second attempt.</summary>
+    [Theory]
+    [InlineData("text", "(1) (2)")]
+    [InlineData("int using v * 10", "(10) (20)")]
+    public async Task A_conversion_includes_the_rows_committed_before_its_lock(string type, string values)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var other = new SqlClient(bench.Session());
+        await other.RunAsync("create table t (k int primary key, v int); insert into t values (1, 1)");
+        using (Transaction transaction = bench.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+        {
+            DdlContext context = Begin(bench, transaction);
+            await other.RunAsync("insert into t values (2, 2)");
+            Run(context, $"alter table t alter column v type {type}");
+            transaction.EndStatement();
+            await bench.Database.WaitDurableAsync(transaction.Commit(), CancellationToken.None);
+            bench.Engine.CatalogChanged();
+        }
+
+        Assert.Equal(values, await other.RunAsync("select v from t order by k"));
+    }
+
     /// <summary>In REPEATABLE READ the view stays: what would miss rows, or break a rule that it does not know, has to begin anew.</summary>
     [Theory]
     [InlineData("insert into t values (2, -2)", "alter table t add check (v > 0)")]
     [InlineData("insert into t values (2, -2)", "alter table t add column c float default random()")]
+    [InlineData("insert into t values (2, -2)", "alter table t alter column v type text")]
+    [InlineData("insert into t values (2, -2)", "alter table t alter column v type int using v * 10")]
     [InlineData("alter table t add check (v > 0)", "insert into t values (2, -2)")]
     public async Task A_repeatable_view_is_too_old(string meanwhile, string statement)
     {
