@@ -53,6 +53,18 @@ public sealed class PartitionKeySwitchTests
         await admin.RunAsync($"alter table t1 enable trigger all; {addition}");
     }
 
+    [Theory]
+    [InlineData("0.2.0", true)]
+    [InlineData("0.3.0", false)]
+    public async Task A_new_partition_has_its_keys_on_or_says_that_it_has_not(string version, bool staysOff)
+    {
+        await using SqlServer server = await SqlServer.StartAsync(version: version);
+        await using SqlClient admin = server.Connect();
+        await admin.RunAsync($"{Tables}; alter table t disable trigger all; create table t3 partition of t default");
+        Assert.Equal(staysOff, admin.Notices.Exists(notice => notice.Contains("\"t3\" stay disabled", StringComparison.Ordinal)));
+        Assert.Equal(staysOff, await admin.TryAsync("insert into t values (300, 9)", SqlStates.ForeignKeyViolation) is not null);
+    }
+
     [Fact]
     public async Task Only_admin_switches_the_keys()
     {
