@@ -71,12 +71,18 @@ function touchedBy(picture, loss) {
 }
 
 /**
+ * True when a loss takes the last copy of some rows, or the majority of the voters.
+ * @param {Loss} loss
+ */
+export const isFatal = loss => loss.lost.length > 0 || loss.losesMajority;
+
+/**
  * @param {Picture} picture
  * @param {Loss} loss
  * @returns {Level}
  */
 export function levelOf(picture, loss) {
-  if (loss.lost.length > 0 || loss.losesMajority) {
+  if (isFatal(loss)) {
     return 'bad';
   }
 

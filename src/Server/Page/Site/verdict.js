@@ -1,7 +1,7 @@
 // What the picture means, in a headline and a few lines: what has happened, whether clients are served, what to do.
 /** @import { Level, Picture, Replicaset } from './types.js' */
 /** @import { Leaf } from './dom.js' */
-import { hasMajority, holds, instancesOf, kindsOfLoss, labelsOf, nameOf, replicasetsOf, valuesOf } from './cluster.js';
+import { hasMajority, holds, instancesOf, isFatal, kindsOfLoss, labelsOf, nameOf, replicasetsOf, valuesOf } from './cluster.js';
 import { h } from './dom.js';
 import { command, facts, quoted, sign } from './parts.js';
 import { list, moment, t } from './words.js';
@@ -70,7 +70,7 @@ function replicasetLines(picture) {
 /** @param {Picture} picture */
 function outlook(picture) {
   const kinds = kindsOfLoss(picture);
-  const fatal = kinds.flatMap(kind => kind.costly).filter(loss => loss.lost.length > 0 || loss.losesMajority);
+  const fatal = kinds.flatMap(kind => kind.costly).filter(isFatal);
 
   // a region, its zone and its instance may be the same machine
   const alike = Map.groupBy(fatal, loss => instancesOf(picture).filter(one => holds(loss, one)).map(one => one.name).join('\n'));
@@ -108,7 +108,7 @@ export function verdictOf(picture) {
       && h('div', null, t.lastResort, command(`picodata recover --plan --peer ${quoted(own)}`)),
   ];
   if (level === 'ok' && silent.length === 0 && troubles.length === 0) {
-    const isFragile = picture.losses.some(loss => loss.label === null && (loss.lost.length > 0 || loss.losesMajority));
+    const isFragile = picture.losses.some(loss => loss.label === null && isFatal(loss));
     return { level, headline: isFragile ? t.served : t.allWell, lines: help };
   }
 
