@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.Sharding;
@@ -72,7 +73,7 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
-        await using var prepared = new OwnerReign(database);
+        await using var prepared = new OwnerReign(database, time: new ManualTime()); // with a running clock it would retry by itself
         await PrepareAsync(prepared);
         disk.Faults = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.Full : DiskFault.None;
         Assert.Equal(SqlStates.DiskFull, (await Assert.ThrowsAsync<DbException>(() => prepared.Parts.SettleAsync(Id, commits: true))).SqlState);
@@ -92,14 +93,21 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
-        await using var prepared = new OwnerReign(database);
+        var time = new ManualTime();
+        await using var prepared = new OwnerReign(database, time: time);
         await PrepareAsync(prepared);
         disk.Faults = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.Full : DiskFault.None;
         Assert.True(prepared.Parts.Undo(Id));
         await Poll.UntilAsync(() => prepared.Parts.FindAll(_ => true).Count == 1, "the part is back");
         disk.Faults = null;
 
-        await Poll.UntilAsync(() => prepared.Parts.FindAll(_ => true).Count == 0 && database.PreparedTransactions().Count == 0, "it has ended");
+        await Poll.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return prepared.Parts.FindAll(_ => true).Count == 0 && database.PreparedTransactions().Count == 0;
+            },
+            "it has ended");
         Assert.Equal(Before, Rows(database));
     }
 
