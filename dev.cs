@@ -272,13 +272,19 @@ Outcome TestRun(string project, string assembly, List<string> filter, string kin
     string report = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{assembly}.{kind}.xml");
     Array.ForEach(["-noColor", "-xml", report], start.ArgumentList.Add);
     filter.ForEach(start.ArgumentList.Add);
+
+    // A test that hangs never gets a verdict, so the program has to name it while it runs.
+    Array.ForEach(["-longRunning", kind == "everyday" ? "120" : "600"], start.ArgumentList.Add);
     Console.WriteLine($"== {assembly}");
     using Process process = Process.Start(start)!;
     Outcome? outcome = null;
     var failures = new List<string>();
+    bool isOfPassed = false;
     for (string before = ""; process.StandardOutput.ReadLine() is { } line; before = line)
     {
-        if (!Regex.IsMatch(line, "^(xUnit.net v3 |  (Discovering|Discovered|Starting|Finished): |=== TEST EXECUTION SUMMARY)"))
+        // With -longRunning the program also prints the output of tests that have passed.
+        isOfPassed = Regex.IsMatch(line, isOfPassed ? @"^ {6}| \[PASS]$" : @" \[PASS]$");
+        if (!isOfPassed && !Regex.IsMatch(line, "^(xUnit.net v3 |  (Discovering|Discovered|Starting|Finished): |=== TEST EXECUTION SUMMARY)"))
         {
             Console.WriteLine(line);
         }
