@@ -415,7 +415,7 @@ public sealed class SequenceDef : Relation
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"sequence \"{Name}\" must not repeat a value: it numbers the rows of \"{table.Name}\"",
-                hint: "Use TRUNCATE ... RESTART IDENTITY to number an empty table anew.");
+                hint: "TRUNCATE ... RESTART IDENTITY deletes all rows and restarts the sequence.");
         }
     }
 
