@@ -1,6 +1,6 @@
 // Counts deep stacks in the memory of the sessions that use them. The pages of a stack stay resident after its calls have returned.
 //
-// 1. A thread has one step of stack for free, measured from its first check. A session pays for the rest in advance.
+// 1. A thread has one step of stack for free, measured from its first check in a call. A session pays for the rest in advance.
 // 2. The charge belongs to the thread, because only that thread knows which of its pages hold live frames.
 // 3. The thread frees these pages and the charge when the session's call ends, or when it stops serving the session.
 // 4. It frees nothing more than one step beyond a place where the runtime has confirmed room. So it never leaves its own stack.
@@ -22,12 +22,21 @@ internal static unsafe partial class StackMemory
 
     private const int DontNeed = 4;
 
-    /// <summary>All are 0 before the thread's first check.</summary>
+    /// <summary>The first two are 0 before the first check.</summary>
     [ThreadStatic]
     private static nuint freeDepth, paidDepth, greatestDepth;
 
     [ThreadStatic]
     private static MemoryShare? payer;
+
+    /// <summary>A session's call begins. The frames that the thread has now are not that session's.</summary>
+    public static void BeginCall()
+    {
+        if (payer is null)
+        {
+            freeDepth = paidDepth = 0;
+        }
+    }
 
     /// <summary>Throws 53200 if the session has no memory for this depth. The runtime must just have confirmed room on the stack.</summary>
     /// <returns>True when the stack is deeper than its free step.</returns>

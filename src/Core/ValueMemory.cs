@@ -26,6 +26,7 @@ public sealed class ValueMemory(MemoryShare share)
     {
         Volatile.Write(ref statementLimit, limit);
         isRunning = true;
+        StackMemory.BeginCall();
     }
 
     /// <summary>Throws 53200 if a value of this size exceeds half of the statement's limit, or does not fit in the share.</summary>
