@@ -408,16 +408,15 @@ public sealed class SequenceDef : Relation
 
     public override RelationKind Kind => RelationKind.Sequence;
 
-    /// <summary>Throws 0A000 if it gives row ids, and no index would refuse a repeated one. Two rows would have the same ctid.</summary>
-    internal void RequireMayRepeat(CatalogSnapshot catalog)
-    {
-        if (IsRowId && catalog.FindRelation(OwnerTableOid) is TableDef { PrimaryKeyName: null, PrimaryIndex.Parts.Count: > 1 } table)
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, $"sequence \"{Name}\" must not repeat a value: it numbers the rows of \"{table.Name}\"",
-                hint: "TRUNCATE ... RESTART IDENTITY deletes all rows and restarts the sequence.");
-        }
-    }
+    /// <summary>False if it gives row ids, and no index would refuse a repeated one. Two rows would have the same ctid.</summary>
+    internal bool MayRepeat(CatalogSnapshot catalog) =>
+        !IsRowId || catalog.FindRelation(OwnerTableOid) is not TableDef { PrimaryKeyName: null, PrimaryIndex.Parts.Count: > 1 };
+
+    /// <summary>The error for a change that could repeat a value, unless it <see cref="MayRepeat"/>.</summary>
+    internal DbException MustNotRepeat(CatalogSnapshot catalog) => new(
+        SqlStates.FeatureNotSupported,
+        $"sequence \"{Name}\" must not repeat a value: it numbers the rows of \"{catalog.FindRelation(OwnerTableOid)?.Name}\"",
+        hint: "It can only move forward. TRUNCATE ... RESTART IDENTITY deletes all rows and restarts the sequence.");
 
     /// <summary>The column that owns it; null when none does.</summary>
     internal ColumnDef? OwnerColumnIn(CatalogSnapshot catalog) => catalog.FindRelation(OwnerTableOid)?.Columns.ElementAtOrDefault(OwnerColumnNumber - 1);

@@ -102,13 +102,17 @@ internal sealed class SessionSequences(
     {
         evaluation.RequireHome();
         SequenceDef sequence = Find(sequenceOid, AccessCommand.SetValue);
-        sequence.RequireMayRepeat(transaction.Catalog.Catalog);
         if (value < sequence.Minimum || value > sequence.Maximum)
         {
             throw new DbException(SqlStates.NumericValueOutOfRange, $"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Minimum}..{sequence.Maximum})");
         }
 
-        transaction.Storage!.SetSequenceValue(sequence.SequenceId, value, isCalled);
+        CatalogSnapshot catalog = transaction.Catalog.Catalog;
+        if (!transaction.Storage!.SetSequenceValue(sequence.SequenceId, value, isCalled, mayGoBack: sequence.MayRepeat(catalog)))
+        {
+            throw sequence.MustNotRepeat(catalog);
+        }
+
         transaction.NoteSequenceSet(sequence.SequenceId);
         if (isCalled)
         {

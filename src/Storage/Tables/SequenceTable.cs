@@ -19,32 +19,39 @@ internal sealed unsafe class SequenceTable(Engine engine)
     private long lastVersion;
 
     /// <summary>Up to so many values in a row; fewer at the sequence's end.</summary>
-    public SequenceRange Next(uint id, int most)
+    /// <param name="altered">The drawing transaction's own definition, if it has one.</param>
+    public SequenceRange Next(uint id, int most, SequenceDefinition? altered = null)
     {
         State state = Find(id);
+        SequenceDefinition sequence = altered ?? state.Definition;
         int steps = 0;
-        long first = state.Definition.After(state.HasValue, state.Value), last = most == 1 ? first : state.Definition.Ahead(first, most - 1, out steps);
-        if (state.Left <= steps)
+        long first = sequence.After(state.HasValue, state.Value), last = most == 1 ? first : sequence.Ahead(first, most - 1, out steps);
+        if (state.Left <= steps || sequence != state.LoggedBy)
         {
-            Log(id, state.Definition.Ahead(last, LogAhead - 1, out int count));
-            state.Left = steps + 1 + count;
+            Log(id, sequence.Ahead(last, LogAhead - 1, out int count));
+            (state.Left, state.LoggedBy) = (steps + 1 + count, sequence);
         }
 
         state.Left -= steps + 1;
         state.Value = last;
         state.HasValue = true;
         state.IsUncalled = false;
-        return new SequenceRange(id, first, state.Definition.Step, steps + 1, state.Version);
+        return new SequenceRange(id, first, sequence.Step, steps + 1, state.Version);
     }
 
     /// <summary>False when the sequence was set or changed since the range was drawn, or its logged row may have been taken back.</summary>
     public bool IsCurrent(SequenceRange range) => states.GetValueOrDefault(range.SequenceId)?.Version == range.Version;
 
     /// <summary>The CACHE of a sequence's committed definition; 1 when it has none.</summary>
-    public long CacheOf(uint id) =>
-        engine.Catalog.FindById(SystemSpaces.Sequence, id) is not 0 and var row
-            ? Math.Max(1, SequenceDefinition.Read(RowArena.Span(row)).Cache)
-            : 1;
+    public long CacheOf(uint id) => Math.Max(1, DefinitionOf(id)?.Cache ?? 1);
+
+    /// <summary>The committed definition, or null if there is none.</summary>
+    public SequenceDefinition? DefinitionOf(uint id) =>
+        engine.Catalog.FindById(SystemSpaces.Sequence, id) is not 0 and var row ? SequenceDefinition.Read(RowArena.Span(row)) : null;
+
+    /// <summary>The last value of a committed sequence, or null if there is none.</summary>
+    public long? LastOf(uint id) =>
+        DefinitionOf(id) is not null && (states.GetValueOrDefault(id) ?? Read(id)) is { HasValue: true } state ? state.Value : null;
 
     public void Set(uint id, long value, bool isCalled)
     {
@@ -171,6 +178,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
         /// <summary>Values that may be given out before a row must be logged.</summary>
         public int Left { get; set; }
 
+        /// <summary>The definition whose steps <see cref="Left"/> counts.</summary>
+        public SequenceDefinition? LoggedBy { get; set; }
+
         /// <summary>Of the ranges that may still be used.</summary>
         public long Version { get; set; }
     }
@@ -206,6 +216,13 @@ internal sealed record SequenceDefinition(string Name, long Step, long Min, long
         writer.WriteInt64(value);
         return writer.ToArray();
     }
+
+    /// <summary>True if this definition repeats no values that the earlier one would not repeat.</summary>
+    public bool Continues(SequenceDefinition earlier) =>
+        Math.Sign(Step) == Math.Sign(earlier.Step) && (!Cycle || (earlier.Cycle && (Min, Max) == (earlier.Min, earlier.Max)));
+
+    /// <summary>True if a position is at a value or beyond it, in the sequence's direction.</summary>
+    public bool HasReached(long? position, long value) => Step > 0 ? position >= value : position <= value;
 
     /// <summary>The value behind one; 2200H at the end of a sequence that does not cycle.</summary>
     public long After(bool hasValue, long value)

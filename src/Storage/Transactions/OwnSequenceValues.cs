@@ -4,8 +4,9 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage;
 
 /// <summary>
-/// The last values of the sequences that a transaction has created or altered. They are rows of the transaction, and a rollback to a
-/// savepoint takes rows back, but it must not take values back. A value lives as long as the definition that it was drawn under.
+/// The last values of the sequences for which a transaction has a position of its own. They are rows of the transaction. A
+/// rollback to a savepoint takes rows back, but it must not take values back. A value lives as long as the definition that it was drawn
+/// under.
 ///
 /// A statement writes one row of <c>_sequence_data</c> for its first value of a sequence, and stores later values in that same row.
 /// </summary>

@@ -534,7 +534,7 @@ public sealed unsafe partial class Transaction : IDisposable
         SpaceOverlay overlay = overlays![entry.SpaceId];
         overlay.BeginWrite(Statement);
         overlay.TakeBack(entry.Row, entry.Previous);
-        ownSequenceValues?.Forget(entry);
+        ownSequences?.Forget(entry);
         engine.Arena.FreeRow(entry.Row);
     }
 
@@ -635,7 +635,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
         FreeOverlays();
         journal.Clear();
-        ownSequenceValues = null;
+        ownSequences = null;
         memory.Shrink(engine.WorkMemory, MemoryNeeded);
     }
 

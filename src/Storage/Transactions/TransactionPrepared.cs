@@ -135,6 +135,7 @@ public sealed unsafe partial class Transaction
             throw TakenBack();
         }
 
+        ownSequences?.RequireNotOvertaken();
         foreach ((uint id, SpaceOverlay overlay) in overlays!)
         {
             if (pending?.ContainsKey(id) != true && !ReferenceEquals(engine.Catalog.Find(id), overlay.Space))

@@ -9,7 +9,7 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed unsafe partial class Transaction
 {
-    private OwnSequenceValues? ownSequenceValues;
+    private OwnSequences? ownSequences;
 
     /// <summary>Versions of spaces that this transaction made; null for dropped ones.</summary>
     private Dictionary<uint, Space?>? pending;
@@ -66,17 +66,28 @@ public sealed unsafe partial class Transaction
     /// <summary>Raises one of the <see cref="SharedCounters"/>. It never conflicts with another transaction.</summary>
     public WriteResult RaiseCounter(string key, uint number)
     {
+        WriteResult result = Overwrite(SystemSpaces.Schema, SharedCounters.Row(key, number));
+        if (result.Outcome == WriteOutcome.Done)
+        {
+            journal.NoteCounter();
+        }
+
+        return result;
+    }
+
+    /// <summary>Writes a system row without its lock. The commit replaces whatever version others have committed until then.</summary>
+    public WriteResult Overwrite(uint spaceId, ReadOnlySpan<byte> tuple)
+    {
         MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
-            if (OverlayToWrite(SystemSpaces.Schema, out SpaceOverlay overlay) is { } wait)
+            if (OverlayToWrite(spaceId, out SpaceOverlay overlay) is { } wait)
             {
                 return MustWait(wait);
             }
 
-            Put(overlay, engine.Arena.AllocateRow(SharedCounters.Row(key, number)), JournalKind.Put);
-            journal.NoteCounter();
+            Put(overlay, engine.Arena.AllocateRow(tuple), JournalKind.Put);
             return default;
         }
     }
@@ -112,8 +123,8 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>
-    /// Next value of a sequence. As <see cref="Database.NextSequenceValue"/>, but also for a sequence that this transaction made (or altered)
-    /// and has not committed yet, whose values then belong to the transaction.
+    /// Next value of a sequence. As <see cref="Database.NextSequenceValue"/>, but by this transaction's definition if it
+    /// has created or altered the sequence (<see cref="OwnSequences"/>).
     /// </summary>
     public long NextSequenceValue(uint sequenceId) => NextSequenceValues(sequenceId, 1, default).Next;
 
@@ -122,71 +133,87 @@ public sealed unsafe partial class Transaction
     public SequenceRange NextSequenceValues(uint sequenceId, int most, SequenceRange left)
     {
         BeginChange();
-        if (ownSequenceValues?.DrawAgain(sequenceId, statementStart) is { } again)
+        if (Own?.Draw(sequenceId, statementStart) is { } own)
         {
-            return again;
+            return own;
         }
 
-        if (OwnSequence(sequenceId) is not { } sequence)
+        lock (engine.Gate)
         {
-            lock (engine.Gate)
-            {
-                SequenceRange next = left.Count > 0 && engine.Sequences.IsCurrent(left) ? left : engine.Sequences.Next(sequenceId, most);
-                NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
-                return next;
-            }
+            SequenceRange next = left.Count > 0 && engine.Sequences.IsCurrent(left) ? left : engine.Sequences.Next(sequenceId, most);
+            NoteReadOfSequences();
+            return next;
         }
-
-        bool hasValue = TryGetSequenceData(sequenceId, out long last);
-        long value = sequence.After(hasValue, last);
-        WriteSequenceData(sequenceId, value, hasValue);
-        return new SequenceRange(sequenceId, value, sequence.Step, 1, 0);
     }
 
     /// <summary>Where a sequence stands now, whatever moment the transaction reads; 42P01 when it is gone. On a replica it may be up to 31 values ahead.</summary>
     public SequenceValue PeekSequence(uint sequenceId)
     {
         CheckNotOver();
-        if (OwnSequence(sequenceId) is { } sequence)
+        if (Own?.DefinitionOf(sequenceId) is { } sequence)
         {
-            return sequence.Position(TryGetSequenceData(sequenceId, out long last), last, isUncalled: false);
+            long? last = Own.LastOf(sequenceId);
+            return sequence.Position(last is not null, last ?? 0, isUncalled: false);
         }
 
         lock (engine.Gate)
         {
-            NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
+            NoteReadOfSequences();
             return engine.Sequences.Peek(sequenceId);
         }
     }
 
     /// <summary>setval, as <see cref="Database.SetSequenceValue"/>, also for a sequence of this transaction's own.</summary>
-    public void SetSequenceValue(uint sequenceId, long value, bool isCalled)
+    /// <param name="mayGoBack">If false, a position before the last value is not set, and the result is false.</param>
+    public bool SetSequenceValue(uint sequenceId, long value, bool isCalled, bool mayGoBack = true)
     {
-        BeginChange();
-        if (OwnSequence(sequenceId) is not { } sequence)
+        lock (engine.Gate)
         {
-            lock (engine.Gate)
+            BeginChange();
+            SequenceDefinition? own = Own?.DefinitionOf(sequenceId);
+            if (!mayGoBack && (own ?? engine.Sequences.DefinitionOf(sequenceId)) is { } sequence
+                && (own is null ? engine.Sequences.LastOf(sequenceId) : Own!.LastOf(sequenceId)) is { } last
+                && !sequence.HasReached(sequence.Last(value, isCalled), last))
+            {
+                return false;
+            }
+
+            if (own is null)
             {
                 engine.Sequences.Set(sequenceId, value, isCalled);
-                NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
-                return;
+                NoteReadOfSequences();
             }
-        }
-
-        WriteSequenceData(sequenceId, sequence.Last(value, isCalled), TryGetSequenceData(sequenceId, out _));
-    }
-
-    /// <summary>After a rollback to a savepoint: writes again the last values of the sequences that are still this transaction's own.</summary>
-    public void KeepSequenceValues()
-    {
-        foreach ((uint sequence, long last) in ownSequenceValues?.Current(OwnSequenceRow) ?? [])
-        {
-            if (TryGetSequenceData(sequence, out long stored) is var exists && (!exists || stored != last))
+            else
             {
-                WriteSequenceData(sequence, last, exists);
+                Own!.Set(sequenceId, own, value, isCalled);
             }
+
+            return true;
         }
     }
+
+    /// <inheritdoc cref="OwnSequences.KeepValues"/>
+    public void KeepSequenceValues() => ownSequences?.KeepValues();
+
+    internal void NoteReadOfSequences() => NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
+
+    /// <summary>The row or tombstone that this transaction has written last under a primary key; 0 if there is none.</summary>
+    internal nint OwnRow(uint spaceId, ReadOnlySpan<byte> key)
+    {
+        if (overlays?.GetValueOrDefault(spaceId) is not { } overlay)
+        {
+            return 0;
+        }
+
+        fixed (byte* bytes = key)
+        {
+            FullKey(overlay.Space, key, bytes, out Probe probe);
+            return overlay.Touched.Find(in probe);
+        }
+    }
+
+    /// <summary>Null unless the transaction has written the definition of a sequence.</summary>
+    private OwnSequences? Own => overlays?.ContainsKey(SystemSpaces.Sequence) == true ? ownSequences ??= new(this, journal) : null;
 
     private static bool IsSchemaSpace(uint spaceId) => spaceId is SystemSpaces.Space or SystemSpaces.Index or SystemSpaces.Truncate;
 
@@ -374,50 +401,5 @@ public sealed unsafe partial class Transaction
         IEnumerable<SpaceDef> others = committed.Spaces.Where(space => !own.ContainsKey(space.Id)).Select(space => space.Def);
         IEnumerable<SpaceDef> changed = own.Values.OfType<Space>().Select(space => space.Def);
         return new DatabaseSchema(committed.Version, others.Concat(changed));
-    }
-
-    /// <summary>Definition of a sequence whose row this transaction has written, else null.</summary>
-    private SequenceDefinition? OwnSequence(uint sequenceId) =>
-        OwnSequenceRow(sequenceId) is not 0 and var own ? SequenceDefinition.Read(RowArena.Span(own)) : null;
-
-    private nint OwnSequenceRow(uint sequenceId)
-    {
-        if (overlays is null || !overlays.ContainsKey(SystemSpaces.Sequence))
-        {
-            return 0;
-        }
-
-        SpaceOverlay overlay = overlays[SystemSpaces.Sequence];
-        byte[] key = OwnSequenceValues.Key(sequenceId);
-        fixed (byte* bytes = key)
-        {
-            FullKey(overlay.Space, key, bytes, out Probe probe);
-            nint own = overlay.Touched.Find(in probe);
-            return SpaceOverlay.IsTombstone(own) ? 0 : own;
-        }
-    }
-
-    /// <summary>Reads a copy of its own: the statement that draws the value may hold a row that TryGetLatest or LockRow gave.</summary>
-    private bool TryGetSequenceData(uint sequenceId, out long value)
-    {
-        lock (engine.Gate)
-        {
-            byte[] row = CopyOfLatest(SystemSpaces.SequenceData, OwnSequenceValues.Key(sequenceId));
-            NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
-            value = row.Length > 0 ? SequenceDefinition.ReadValue(row) : 0;
-            return row.Length > 0;
-        }
-    }
-
-    private void WriteSequenceData(uint sequenceId, long value, bool exists)
-    {
-        byte[] row = OwnSequenceValues.DataRow(sequenceId, value), key = OwnSequenceValues.Key(sequenceId);
-        WriteResult result = exists ? Update(SystemSpaces.SequenceData, key, row) : Insert(SystemSpaces.SequenceData, row);
-        if (result.Outcome != WriteOutcome.Done)
-        {
-            throw new DbException(SqlStates.LockNotAvailable, $"sequence {sequenceId} is being changed by another transaction");
-        }
-
-        (ownSequenceValues ??= new OwnSequenceValues()).Note(OwnSequenceRow(sequenceId), sequenceId, value, journal);
     }
 }

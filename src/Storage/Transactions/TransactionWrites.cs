@@ -303,7 +303,7 @@ public sealed unsafe partial class Transaction
         overlay.BeginWrite(Statement);
         nint marked = kind == JournalKind.Delete ? row | 1 : row;
         journal.Add(overlay.Space.Id, marked, overlay.Put(marked));
-        ownSequenceValues?.NoteChange(overlay.Space.Id, row);
+        ownSequences?.NoteChange(overlay.Space.Id, row);
     }
 
     /// <summary>A row in which only the primary key of another counts.</summary>

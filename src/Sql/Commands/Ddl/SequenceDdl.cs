@@ -135,9 +135,10 @@ internal static partial class SequenceDdl
             throw new DbException(SqlStates.FeatureNotSupported, "cannot change ownership of identity sequence");
         }
 
-        if (options is { IsRestart: true } or { IsCycle: true } or { Increment: < 0 })
+        bool mayRepeat = old.MayRepeat(context.Catalog);
+        if (!mayRepeat && options is { IsCycle: true } or { Increment: < 0 })
         {
-            old.RequireMayRepeat(context.Catalog);
+            throw old.MustNotRepeat(context.Catalog);
         }
 
         SequenceDef sequence = Make(old.SequenceId, old.Name, old.Owner, options, old);
@@ -155,10 +156,13 @@ internal static partial class SequenceDdl
         }
 
         long? next = options.IsRestart ? options.Restart ?? sequence.Start : sequence.Increment != old.Increment ? UnusedRestart(context, old) : null;
-        if (next is { } value)
+        if (next is { } value && context.Transaction.SetSequenceValue(old.SequenceId, value, isCalled: false, mayGoBack: mayRepeat))
         {
-            context.Transaction.SetSequenceValue(old.SequenceId, value, false);
             context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(RestartKey(old)), new RowBuilder(2).Text(RestartKey(old)).Number(value).Row());
+        }
+        else if (options.IsRestart)
+        {
+            throw old.MustNotRepeat(context.Catalog);
         }
     }
 
@@ -243,8 +247,12 @@ internal static partial class SequenceDdl
     /// <summary>Removes a sequence and what is kept of it.</summary>
     public static void Delete(DdlContext context, SequenceDef sequence)
     {
-        context.Writer.Delete(SystemSpaces.SequenceData, RowBuilder.Key(sequence.SequenceId));
         context.Writer.Delete(SystemSpaces.Sequence, RowBuilder.Key(sequence.SequenceId));
+
+        // Others may draw until the commit. Their row has to go too, because the next sequence may get the same id.
+        SystemWriter.Check(
+            context.Transaction.Overwrite(SystemSpaces.SequenceData, new RowBuilder(2).Number(sequence.SequenceId).Number(0).Row().Span));
+        context.Writer.Delete(SystemSpaces.SequenceData, RowBuilder.Key(sequence.SequenceId));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.OwnerKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.CreatorKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(RestartKey(sequence)));

@@ -113,7 +113,9 @@ public sealed class KeylessTableTests
     [InlineData("alter sequence t__rowid_seq restart")]
     [InlineData("alter sequence t__rowid_seq cycle")]
     [InlineData("alter sequence t__rowid_seq increment -1")]
-    [InlineData("select setval('t__rowid_seq', 1, false)")]
+    [InlineData("select setval('t__rowid_seq', 2, false)")]
+    [InlineData("select setval('t__rowid_seq', 1)")]
+    [InlineData("alter sequence t__rowid_seq cache 5; select setval('t__rowid_seq', 1)")]
     public async Task Its_row_ids_cannot_be_repeated(string change)
     {
         await using SqlServer server = await SqlServer.StartAsync();
@@ -126,6 +128,21 @@ public sealed class KeylessTableTests
         Assert.Equal("3", await client.LinesAsync("select count(distinct ctid) from t"));
         await client.RunAsync("truncate t restart identity; insert into t values (4)");
         Assert.Equal("(0,1)", await client.LinesAsync("select ctid from t"));
+    }
+
+    [Theory]
+    [InlineData("alter sequence t__rowid_seq restart 3", "(0,3)")]
+    [InlineData("select setval('t__rowid_seq', 2)", "(0,3)")]
+    [InlineData("select setval('t__rowid_seq', 9, false)", "(0,9)")]
+    public async Task Its_row_ids_can_move_forward(string change, string next)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync("create table t (k int not null) distributed by (k); insert into t values (1), (2)");
+
+        await client.RunAsync(change);
+
+        Assert.Equal(next, await client.LinesAsync("insert into t values (3) returning ctid"));
     }
 
     [Fact]
