@@ -20,6 +20,9 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>False while the places lack the transaction's types or tables. They then give tuples as they are stored.</summary>
     public bool KnowDefinitions { get; init; } = true;
 
+    /// <summary>True for a table whose definition is the committed one.</summary>
+    public required Func<TableDef, bool> IsCommitted { get; init; }
+
     /// <summary>The whole plan of a statement. A join whose order nobody asks for is not put in order by the places: that could need more memory than they have.</summary>
     public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery query || AsksForOrder(query));
 
@@ -44,7 +47,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
         AggregateNode or DistinctNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
-            when KnowDefinitions && SpreadPartitions.Below(node, isSpread) is { } partitions =>
+            when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, hasOlderMembers), isOrdered),
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),

@@ -16,13 +16,14 @@ internal sealed class SpreadPartitions
         (this.node, this.project, this.partitions) = (node, project, partitions);
 
     /// <summary>Returns null unless the node reads only partitions, of which one at least is spread.</summary>
-    public static SpreadPartitions? Below(PlanNode node, Func<uint, bool> isSpread)
+    /// <param name="isCommitted">A fragment finds its table in the committed catalog, also one that runs at the home.</param>
+    public static SpreadPartitions? Below(PlanNode node, Func<uint, bool> isSpread, Func<TableDef, bool> isCommitted)
     {
         ProjectNode? project = node is AggregateNode ? null : node.Children[0] as ProjectNode;
         return (project?.Input ?? node.Children[0]) is PartitionScanNode partitions
             && partitions.Holders.Any(holder => isSpread(holder.Table.SpaceId))
             && partitions.Inputs.All(input => input is FullScanNode or IndexScanNode { Range.MovesNulls: false }
-                && ((TableScanNode)input).Table.Spread is not null)
+                && ((TableScanNode)input).Table is { Spread: not null } table && isCommitted(table))
                 ? new SpreadPartitions(node, project, partitions)
                 : null;
     }

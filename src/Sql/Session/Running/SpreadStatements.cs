@@ -219,6 +219,7 @@ internal sealed class SpreadStatements(
         {
             KnowDefinitions = catalog.Types.IsSameAs(engine.State.Catalog.Types)
                 && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null),
+            IsCommitted = table => ReferenceEquals(table.Space, CommittedSpace(table.SpaceId)),
             LeastExchanged = engine.Options.LeastExchanged,
         }.Rewrite(plan, bound);
 
