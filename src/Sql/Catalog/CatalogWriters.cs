@@ -68,6 +68,16 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         }
     }
 
+    /// <summary>True if a commit after an LSN has changed the definition of any of some objects, or may have.</summary>
+    public bool HasChangedAny(IEnumerable<uint> oids, long lsn)
+    {
+        lock (guard)
+        {
+            NoteEnded();
+            return oids.Any(oid => LastOf(CatalogPart.Definition(oid), countsShared: false) > lsn);
+        }
+    }
+
     /// <summary>Makes the sessions' shared catalog show a commit.</summary>
     public void Refresh(long lsn) => newestSince(lsn);
 

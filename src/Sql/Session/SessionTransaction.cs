@@ -414,13 +414,19 @@ internal sealed class SessionTransaction(
 
         (Transaction? here, IShardedTransaction? elsewhere) = (Storage, Elsewhere);
         (Storage, Elsewhere) = (null, null);
-        (bool hasDdl, bool hasChangedParameters) = (HasDdl, HasChangedParameters);
+        (bool hasDdl, bool hasChangedParameters, bool hasWrites) = (HasDdl, HasChangedParameters, here?.HasWrites == true);
         AuditEvent[] audited = [.. changes.Audited];
-        answers.NoteCommitting(here?.HasWrites == true || elsewhere?.HasWrites == true || Channels.Mark != 0);
+        answers.NoteCommitting(hasWrites || elsewhere?.HasWrites == true || Channels.Mark != 0);
         try
         {
             if (here is not null)
             {
+                if (hasDdl)
+                {
+                    // A writer that has waited for the table's lock must not go on by the old constraints.
+                    here.WhenApplied(engine.CatalogChanged);
+                }
+
                 answers.NoteShown(here.ReadLsn);
                 answers.NoteCommitted(elsewhere is not null ? await elsewhere.CommitAsync().ConfigureAwait(false)
                     : PollingThread.IsCurrent && !hasDdl && Channels.Mark == 0 ? here.CommitOnOwnThread() : here.Commit());
@@ -446,7 +452,7 @@ internal sealed class SessionTransaction(
             engine.Options.Audit?.TellEverywhere(audited);
         }
 
-        if (hasDdl)
+        if (hasDdl && !hasWrites)
         {
             engine.CatalogChanged();
         }

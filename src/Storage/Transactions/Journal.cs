@@ -49,6 +49,9 @@ internal sealed class Journal
     /// <summary>The LSN of the commit that has applied the writes; 0 before it. Guarded by the gate.</summary>
     public long CommittedLsn { get; set; }
 
+    /// <inheritdoc cref="Transaction.WhenApplied"/>
+    public Action? Applied { get; set; }
+
     /// <summary>Bytes of the rows and tombstones.</summary>
     public long RowBytes { get; private set; }
 

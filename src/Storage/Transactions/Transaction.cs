@@ -299,6 +299,9 @@ public sealed unsafe partial class Transaction : IDisposable
     /// </summary>
     public long CommitKeepingLocks() => Commit(keepsLocks: true);
 
+    /// <summary>The commit runs the action when its writes are visible and its locks still held. It must not throw or wait.</summary>
+    public void WhenApplied(Action action) => journal.Applied = action;
+
     /// <summary>Frees the locks that <see cref="CommitKeepingLocks"/> left.</summary>
     public void ReleaseLocks()
     {
@@ -340,6 +343,7 @@ public sealed unsafe partial class Transaction : IDisposable
                     hasTurn = mayWrite && engine.Log!.TryTakeTurn();
                     SharedCounters.KeepHighest(journal, engine);
                     lsn = journal.CommittedLsn = engine.Commit(journal, fork);
+                    journal.Applied?.Invoke();
                 }
 
                 // a part that has only read shows nowhere yet: its reads are guarded until the locks go

@@ -42,7 +42,7 @@ internal sealed class CommittedCatalog(Database database, SqlEngineOptions optio
     public CatalogState Load(Transaction transaction, CatalogState? former = null) => CatalogLoader.Load(
         transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), former ?? Loaded, SystemCatalog.Additions);
 
-    /// <summary>A session announces its commit only after its locks are free.</summary>
+    /// <summary>The newest committed catalog. It is loaded again if it is older than an LSN.</summary>
     private CatalogState NewestSince(long lsn)
     {
         lock (loading)

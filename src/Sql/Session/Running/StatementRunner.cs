@@ -435,7 +435,17 @@ internal sealed class StatementRunner(
             RequireKnownKeys(current, plan);
         }
 
-        return ReferenceEquals(plan.Catalog, transaction.Catalog) ? null : Task.CompletedTask;
+        if (!ReferenceEquals(plan.Catalog, transaction.Catalog))
+        {
+            return Task.CompletedTask;
+        }
+
+        if (current.KeepsView)
+        {
+            OutdatedRules.Refuse(engine, plan);
+        }
+
+        return null;
     }
 
     private Task? LockRelations(Transaction current, CachedPlan plan)

@@ -1,0 +1,123 @@
+using Picodata.Core;
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.SchemaChanges;
+
+/// <summary>No statement writes by a rule that another transaction has replaced, or reads by such a policy.</summary>
+public sealed class OutdatedRuleTests
+{
+    private const string Objects = """
+        create domain d as int;
+        create domain outer_d as d;
+        create type pair as (a outer_d, b int);
+        create type mood as enum ('a', 'b');
+        create function yes() returns bool language plpgsql as 'begin return true; end';
+        create function may() returns bool language plpgsql as 'begin return yes(); end';
+        create function stamp() returns trigger language plpgsql as 'begin new.id = 1; return new; end';
+        create table plain (id int primary key);
+        create table t (id int primary key, v d);
+        create table deep (id int primary key, v pair[]);
+        create table moods (id int primary key, v mood);
+        create table stamped (id int primary key);
+        create trigger stamp before insert on stamped for each row execute function stamp();
+        create table guarded (id int primary key);
+        alter table guarded enable row level security;
+        create policy p on guarded using (may());
+        create user u password 'Secret-word-1';
+        grant all on plain, t, deep, moods, stamped, guarded to u
+        """;
+
+    private const string Narrow = "alter domain d add check (value < 100)";
+    private const string Forbid = "create or replace function yes() returns bool language plpgsql as 'begin return false; end'";
+
+    [Theory]
+    [InlineData(Narrow, "insert into t values (1, 500)")]
+    [InlineData("alter domain d set not null", "insert into t values (1, null)")]
+    [InlineData("alter type mood rename value 'a' to 'x'; alter type mood rename value 'b' to 'a'", "insert into moods values (1, 'a')")]
+    [InlineData("alter type mood add value 'c'; alter domain outer_d set default 1", "insert into deep values (1, array[(1, 1)::pair])")]
+    [InlineData(
+        "create or replace function stamp() returns trigger language plpgsql as 'begin return null; end'",
+        "insert into stamped values (1)")]
+    [InlineData(Forbid, "select * from guarded")]
+    [InlineData("alter policy p on guarded using (false)", "select * from guarded")]
+    [InlineData("alter table plain enable row level security", "select * from plain")]
+    public async Task An_old_snapshot_is_refused(string change, string statement)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient old = await BeginBeforeAsync(server, change);
+
+        Assert.Null(await old.TryAsync(statement, "40001"));
+    }
+
+    [Theory]
+    [InlineData(Narrow, "select * from t")]
+    [InlineData(Narrow, "insert into plain values (1)")]
+    [InlineData(Forbid, "insert into t values (1, 1)")]
+    [InlineData(Forbid, "select may() from plain")]
+    [InlineData("create function other() returns int language sql as 'select 1'", "insert into stamped values (1); select * from guarded")]
+    public async Task An_old_snapshot_goes_on_if_its_rules_stand(string change, string statement)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient old = await BeginBeforeAsync(server, change);
+
+        Assert.Equal("", await old.RunAsync($"{statement}; commit"));
+    }
+
+    [Fact]
+    public async Task Own_changes_keep_the_catalog_of_the_snapshot_too()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient old = server.Connect();
+        await server.RunAsync(Objects);
+        await old.RunAsync("begin isolation level repeatable read; alter domain outer_d set default 1; insert into plain values (1)");
+        await old.RunAsync(Forbid + "; insert into stamped values (1)");
+        await server.RunAsync("alter type mood rename value 'a' to 'x'");
+
+        Assert.Null(await old.TryAsync("insert into moods values (1, 'a')", "40001"));
+    }
+
+    [Theory]
+    [InlineData(Narrow)]
+    [InlineData("alter table t add check (v < 100)")]
+    public async Task A_writer_that_has_waited_for_the_change_follows_it(string change)
+    {
+        var audit = new SlowAudit();
+        await using SqlServer server = await SqlServer.StartAsync(audit);
+        await using SqlClient changing = server.Connect(), writer = server.Connect();
+        await changing.RunAsync(Objects);
+        await changing.RunAsync($"begin; {change}");
+        Task<string?> writing = writer.TryAsync("insert into t values (1, 500)", "23514");
+        await server.UntilBlockedAsync(writer);
+
+        // The changing session stands still just after its commit, until the writer has ended.
+        audit.Until = writing;
+        await Task.Run(() => changing.RunAsync("commit"));
+
+        Assert.True(audit.HasWaited);
+        Assert.Null(await writing);
+    }
+
+    /// <summary>The unrelated table makes the snapshot's tables differ from the newest ones.</summary>
+    private static async Task<SqlClient> BeginBeforeAsync(SqlServer server, string change)
+    {
+        await server.RunAsync(Objects);
+        SqlClient old = server.Connect("u");
+        await old.RunAsync("begin isolation level repeatable read; select 1");
+        await server.RunAsync($"{change}; create table unrelated (id int primary key)");
+        return old;
+    }
+
+    private sealed class SlowAudit : IAuditLog
+    {
+        public Task? Until { get; set; }
+
+        public bool HasWaited { get; private set; }
+
+        public void Tell(AuditEvent what)
+        {
+        }
+
+        public void TellEverywhere(IReadOnlyList<AuditEvent> changes) => HasWaited |= Until?.Wait(TimeSpan.FromSeconds(60)) == true;
+    }
+}
