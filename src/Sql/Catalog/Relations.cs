@@ -53,6 +53,9 @@ public sealed record ColumnDef(string Name, SqlType Type)
     /// <summary>The expression of GENERATED ALWAYS AS (...) STORED as SQL text, or null.</summary>
     public string? GeneratedText { get; init; }
 
+    /// <summary>The hidden column that numbers the rows of a table without a primary key.</summary>
+    public const string RowIdName = "_rowid";
+
     /// <summary>What the name of a dropped column begins with. Its field stays in the rows.</summary>
     public const string DroppedPrefix = "........pg.dropped.";
 

@@ -157,6 +157,12 @@ internal sealed partial class AlterTable
         IndexPart[] parts = RowIdKey.Parts(context, table.Columns, rowId, distribution);
         if (hasLostKey || !parts.Select(part => part.Ordinal).SequenceEqual(table.PrimaryIndex!.Ordinals))
         {
+            if (parts.Length > 1)
+            {
+                RowIdSequences.StopRepeating(context, table);
+                Reload();
+            }
+
             KeepRowsBy(table.PrimaryIndex!.Name, parts);
         }
     }

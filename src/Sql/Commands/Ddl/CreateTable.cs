@@ -9,7 +9,7 @@ namespace Picodata.Sql.Commands;
 internal sealed class CreateTable
 {
     /// <summary>Column of tables without a primary key: hidden, filled from a sequence, and their key.</summary>
-    public const string RowIdColumn = "_rowid";
+    public const string RowIdColumn = ColumnDef.RowIdName;
 
     private const int MostColumns = 1600;
 

@@ -135,6 +135,11 @@ internal static partial class SequenceDdl
             throw new DbException(SqlStates.FeatureNotSupported, "cannot change ownership of identity sequence");
         }
 
+        if (options.OwnedBy is not null && old.IsRowId)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "cannot change ownership of a sequence of row ids");
+        }
+
         bool mayRepeat = old.MayRepeat(context.Catalog);
         if (!mayRepeat && options is { IsCycle: true } or { Increment: < 0 })
         {

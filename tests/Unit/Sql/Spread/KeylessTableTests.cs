@@ -115,6 +115,7 @@ public sealed class KeylessTableTests
     [InlineData("alter sequence t__rowid_seq increment -1")]
     [InlineData("select setval('t__rowid_seq', 2, false)")]
     [InlineData("select setval('t__rowid_seq', 1)")]
+    [InlineData("alter sequence t__rowid_seq owned by t.k")]
     [InlineData("alter sequence t__rowid_seq cache 5; select setval('t__rowid_seq', 1)")]
     public async Task Its_row_ids_cannot_be_repeated(string change)
     {
@@ -143,6 +144,23 @@ public sealed class KeylessTableTests
         await client.RunAsync(change);
 
         Assert.Equal(next, await client.LinesAsync("insert into t values (3) returning ctid"));
+    }
+
+    [Theory]
+    [InlineData("alter sequence t__rowid_seq restart")]
+    [InlineData("select setval('t__rowid_seq', 2, false)")]
+    [InlineData("alter sequence t__rowid_seq increment -1")]
+    [InlineData("alter sequence t__rowid_seq maxvalue 2 cycle")]
+    public async Task Its_row_ids_stop_repeating_when_it_can_be_spread(string change)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync($"create table t (k int) distributed by (k); insert into t values (1), (2); {change}");
+
+        await client.RunAsync("alter table t alter k set not null");
+
+        await client.RunAsync("insert into t values (3), (4), (5)");
+        Assert.Equal("5", await client.LinesAsync("select count(distinct ctid) from t"));
     }
 
     [Fact]
