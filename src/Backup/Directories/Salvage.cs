@@ -4,25 +4,25 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
-/// <summary>Tells why the rows that a table has in one image do not fit its definition in a newer one; null if they do.</summary>
-public delegate string? RowObstacle(DatabaseImage stored, DatabaseImage newest, uint spaceId);
-
 /// <summary>
 /// The rows of a cluster whose home is lost, put together from the home's backup and the directories of the other replicasets.
 /// Every replicaset gives its newest rows, so they are not of one point in time. Used by one thread.
 ///
 /// G1 The catalog and the global tables come from the replicaset that has followed the home furthest.
-/// G2 A row that two replicasets have is taken from a directory, not from the backup.
+/// G2 A bucket that two replicasets have is taken from a directory, not from the backup.
 /// G3 Rows that do not fit the newest definition of their table are left out, and reported.
+/// G4 A bucket that has moved to a replicaset without a directory comes from the backup of its former owner.
 /// </summary>
 public sealed class Salvage : IDisposable
 {
+    internal const string Remedy = "`restore --table` restores its earlier state";
+
     private readonly List<string> leftOut = [];
-    private readonly RowObstacle obstacle;
+    private readonly ISalvageRules rules;
     private readonly CancellationToken cancel;
 
-    private Salvage(PointInTime point, RowObstacle obstacle, CancellationToken cancel) =>
-        (Point, this.obstacle, this.cancel) = (point, obstacle, cancel);
+    private Salvage(PointInTime point, ISalvageRules rules, CancellationToken cancel) =>
+        (Point, this.rules, this.cancel) = (point, rules, cancel);
 
     /// <summary>Names the backup and the cluster.</summary>
     public PointInTime Point { get; }
@@ -41,7 +41,7 @@ public sealed class Salvage : IDisposable
     /// <summary>Throws <see cref="BackupException"/> or <see cref="CorruptionException"/> if the sources cannot be used.</summary>
     /// <param name="point">What <paramref name="search"/> has found.</param>
     public static Salvage Load(
-        IFileSystem files, PointInTimeSearch search, PointInTime point, IReadOnlyList<string> directories, RowObstacle obstacle,
+        IFileSystem files, PointInTimeSearch search, PointInTime point, IReadOnlyList<string> directories, ISalvageRules rules,
         Action<string, long, long> progress, CancellationToken cancel)
     {
         if (point.Manifest.IsMerged)
@@ -54,7 +54,7 @@ public sealed class Salvage : IDisposable
         var context = new ReplayContext(new UnsealedFiles(files, search.Keys), progress, cancel);
         using var sources = new SalvageSources(context, BackupChain.Read(files, point.Backup, search.Keys), point);
         sources.Load(files, directories, replicaset => search.ArchiveOfPart(point.Cluster, replicaset));
-        var salvage = new Salvage(point, obstacle, cancel);
+        var salvage = new Salvage(point, rules, cancel);
         try
         {
             salvage.Merge(sources);
@@ -83,6 +83,9 @@ public sealed class Salvage : IDisposable
             + "Later transactions that also wrote elsewhere are partly restored");
         leftOut.AddRange(sources.LeftOut);
 
+        IReadOnlyDictionary<uint, TableBuckets> maps = rules.BucketsOf(newest.Rows);
+        Dictionary<uint, Func<ReadOnlySpan<byte>, bool>> missing = MissingBuckets(sources, maps);
+        using ReplayedRows? earlier = missing.Count > 0 ? sources.LoadCluster(missing.Keys) : null;
         using DatabaseImage catalog = newest.Rows.OpenImage();
         HashSet<uint> sharded = [.. catalog.ShardedSpaces().Select(space => space.Id)];
         catalog.Restrict(space => !sharded.Contains(space));
@@ -97,14 +100,55 @@ public sealed class Salvage : IDisposable
             AddHomesOwn(home.Rows, catalog);
         }
 
-        foreach (SalvagedReplicaset replicaset in sources.All)
-        {
-            using DatabaseImage image = replicaset.Rows.OpenImage();
-            foreach (SpaceDef table in image.ShardedSpaces().Where(table => replicaset.Rows.CountOf(table.Id) > 0))
+        List<TableSource> all =
+        [
+            .. sources.All.SelectMany(replicaset => SourcesIn(replicaset, sources.Current.Contains(replicaset.Name))),
+            .. missing.Where(table => earlier!.CountOf(table.Key) > 0).Select(table => new TableSource(table.Key, earlier!, null, false)
             {
-                AddTable(replicaset, image, table, catalog);
+                IsWanted = table.Value,
+            }),
+        ];
+        foreach (IGrouping<uint, TableSource> table in all.GroupBy(source => source.SpaceId))
+        {
+            AddTable([.. table], catalog, maps.GetValueOrDefault(table.Key), sources.Current);
+        }
+    }
+
+    private static List<TableSource> SourcesIn(SalvagedReplicaset replicaset, bool isCurrent)
+    {
+        using DatabaseImage image = replicaset.Rows.OpenImage();
+        return
+        [
+            .. image.ShardedSpaces().Where(table => replicaset.Rows.CountOf(table.Id) > 0)
+                .Select(table => new TableSource(table.Id, replicaset.Rows, replicaset.Name, isCurrent)),
+        ];
+    }
+
+    /// <summary>For each table with buckets of G4, a test of whether a row is in one of them.</summary>
+    private Dictionary<uint, Func<ReadOnlySpan<byte>, bool>> MissingBuckets(
+        SalvageSources sources, IReadOnlyDictionary<uint, TableBuckets> newest)
+    {
+        var missing = new Dictionary<uint, Func<ReadOnlySpan<byte>, bool>>();
+        foreach ((uint table, TableBuckets then) in rules.BucketsOf(sources.Home.Rows))
+        {
+            HashSet<int> moved = [];
+            for (int bucket = 1; bucket <= then.Owners.Count; bucket++)
+            {
+                string from = then.Owners[bucket - 1];
+                string to = newest.GetValueOrDefault(table)?.Owners.ElementAtOrDefault(bucket - 1) ?? sources.Home.Name;
+                if (from != to && from != sources.Home.Name && !sources.Current.Contains(to) && !sources.Lacks(from))
+                {
+                    moved.Add(bucket);
+                }
+            }
+
+            if (moved.Count > 0)
+            {
+                missing[table] = row => moved.Contains(then.BucketOf(row));
             }
         }
+
+        return missing;
     }
 
     /// <summary>The system rows that other replicasets do not follow: the values of sequences, and the home's notes.</summary>
@@ -135,34 +179,54 @@ public sealed class Salvage : IDisposable
         return sequence.MoveNext();
     }
 
-    private void AddTable(SalvagedReplicaset replicaset, DatabaseImage image, SpaceDef stored, DatabaseImage catalog)
+    private void AddTable(List<TableSource> sources, DatabaseImage catalog, TableBuckets? map, IReadOnlySet<string> current)
     {
-        string rows = $"{replicaset.Rows.CountOf(stored.Id)} rows of {stored.Name} at {replicaset.Name}";
-        if (obstacle(image, catalog, stored.Id) is { } change)
+        uint id = sources[0].SpaceId;
+        var fitting = new List<(TableSource Source, SpaceDef Stored)>();
+        foreach (TableSource source in sources)
         {
-            leftOut.Add($"{rows}: the table has changed since; {change}. `restore --table` restores its earlier state");
-            return;
-        }
-
-        long moved = 0;
-        using IndexCursor cursor = image.OpenCursor(stored.Id, KeyRange.All);
-        while (cursor.MoveNext())
-        {
-            cancel.ThrowIfCancellationRequested();
-            if (Rows.HasKeyOf(stored.Id, cursor.Current))
+            using DatabaseImage image = source.Rows.OpenImage();
+            SpaceDef stored = image.Schema.Space(id)!;
+            if (rules.ObstacleOf(image, catalog, id) is { } change)
             {
-                moved++;
+                string count = source.Replicaset is null ? "the" : $"{source.Rows.CountOf(id)}";
+                leftOut.Add($"{count} {source.Describe(stored)}: the table has changed since; {change}. {Remedy}");
             }
             else
             {
-                Rows.Add(stored.Id, cursor.Current);
+                fitting.Add((source, stored));
             }
         }
 
-        if (moved > 0)
+        if (fitting.Count == 0)
         {
-            leftOut.Add(
-                $"deletions among {rows}: {moved} of them had moved to another replicaset, and any that were deleted there reappear");
+            return;
         }
+
+        var table = new SalvagedTable(catalog.Schema.Space(id)!, map, current, Rows, cancel);
+        fitting.ForEach(one => table.Expect(one.Stored));
+        foreach ((TableSource source, SpaceDef stored) in fitting)
+        {
+            long before = Rows.CountOf(id);
+            using DatabaseImage image = source.Rows.OpenImage();
+            leftOut.AddRange(table.Add(image, source.IsCurrent, source.Describe(stored), source.IsWanted));
+            if (source.Replicaset is null && Rows.CountOf(id) - before is > 0 and var added)
+            {
+                leftOut.Add($"all changes after {RecoveryTarget.Format(Point.Time)} to {added} {source.Describe(stored)}");
+            }
+        }
+    }
+
+    /// <summary>Some rows of one table.</summary>
+    /// <param name="Replicaset">Null for the whole cluster at <see cref="Point"/>.</param>
+    /// <param name="IsCurrent">The rows are from a directory.</param>
+    private sealed record TableSource(uint SpaceId, ReplayedRows Rows, string? Replicaset, bool IsCurrent)
+    {
+        /// <summary>Null for all rows.</summary>
+        public Func<ReadOnlySpan<byte>, bool>? IsWanted { get; init; }
+
+        public string Describe(SpaceDef table) => Replicaset is null
+            ? $"rows of {table.Name} that have moved to a replicaset without a directory"
+            : $"rows of {table.Name} at {Replicaset}";
     }
 }

@@ -18,11 +18,15 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
     private readonly ReplayContext context = replays with { Decided = [] };
     private readonly List<SalvagedReplicaset> loaded = [];
     private readonly List<string> missing = [];
+    private readonly HashSet<string> current = [];
 
     /// <summary>Those with a directory first, because their rows are the newest.</summary>
     public IReadOnlyList<SalvagedReplicaset> All => loaded;
 
     public SalvagedReplicaset Home => loaded[^1];
+
+    /// <summary>The replicasets whose directories are given.</summary>
+    public IReadOnlySet<string> Current => current;
 
     /// <summary>The time of the home's newest commit that is left.</summary>
     public DateTimeOffset HomeTime { get; private set; }
@@ -44,7 +48,7 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         loaded[^1] = Home with { HomeLsn = end.Lsn, Origin = FromBackup(end, HomeTime) };
         foreach (IGrouping<string, uint> owner in BackupRows.TablesOfOwners(home))
         {
-            if (!loaded.Exists(known => known.Name == owner.Key))
+            if (Lacks(owner.Key))
             {
                 LoadPart(owner.Key, archiveOf);
             }
@@ -53,6 +57,13 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         loaded.ForEach(replicaset => context.Decided!.UnionWith(SchemaKeys.Decisions(replicaset.Rows)));
         loaded.ForEach(replicaset => replicaset.Rows.CommitPrepared(context.Decided!.Contains, static _ => true));
     }
+
+    /// <summary>True if there is neither a directory nor a backup of a replicaset.</summary>
+    public bool Lacks(string replicaset) => !loaded.Exists(known => known.Name == replicaset);
+
+    /// <summary>The rows that some tables had on all replicasets at the point in time. The caller disposes of them.</summary>
+    public ReplayedRows LoadCluster(IEnumerable<uint> tables) =>
+        BackupRows.Load(context with { Decided = null, Only = new TableChoice(tables) }, chain, point);
 
     public void Dispose() => loaded.ForEach(replicaset => replicaset.Rows.Dispose());
 
@@ -82,7 +93,7 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
             owner = DirectoryOwner.Read(image, log.Instance);
         }
 
-        bool isSecond = loaded.Exists(known => known.Name == owner.Replicaset);
+        bool isSecond = !current.Add(owner.Replicaset);
         loaded.Add(new SalvagedReplicaset(owner.Replicaset, rows, HomeLsnOf(rows), $"the directory {directory}"));
         if (isSecond)
         {

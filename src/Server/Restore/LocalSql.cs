@@ -15,6 +15,8 @@ internal sealed class LocalSql : IAsyncDisposable
 
     public Database Database { get; }
 
+    public SqlEngine Engine => engine!;
+
     public PgClient Session { get; private set; } = null!;
 
     public static async Task<LocalSql> OpenAsync(Database database, CancellationToken cancel)

@@ -1,8 +1,6 @@
 using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
-using Picodata.Sharding;
-using Picodata.Storage;
 
 namespace Picodata.Server;
 
@@ -27,7 +25,7 @@ internal sealed class LostHomeRestore(IFileSystem files, RestoreWish wish, Resto
         }
 
         DirectoryOutcome done;
-        using (Salvage salvage = Salvage.Load(files, search, point, wish.Directories, ChangeOf, progress, stop))
+        using (Salvage salvage = Salvage.Load(files, search, point, wish.Directories, new SalvageRules(), progress, stop))
         {
             string[] leftOut = [.. salvage.LeftOut, .. UnreadOf(point)];
             if (!wish.AcceptsLess)
@@ -49,9 +47,6 @@ internal sealed class LostHomeRestore(IFileSystem files, RestoreWish wish, Resto
             ? done
             : done with { Text = $"{done.Text}\nThese sequences were moved past the values in their columns: {string.Join(", ", moved)}" };
     }
-
-    private static string? ChangeOf(DatabaseImage stored, DatabaseImage newest, uint spaceId) =>
-        TableShape.Of(newest, spaceId) is { } shape ? shape.ChangeSince(TableShape.Of(stored, spaceId)!) : "it was dropped";
 
     /// <summary>The archives and backups that could not be used.</summary>
     private IEnumerable<string> UnreadOf(PointInTime point) =>

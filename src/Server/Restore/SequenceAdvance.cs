@@ -1,3 +1,5 @@
+using Picodata.Sql.Commands;
+
 namespace Picodata.Server;
 
 /// <summary>
@@ -17,9 +19,10 @@ internal static class SequenceAdvance
         WHERE a.atttypid IN (20, 21, 23) AND NOT a.attisdropped AND (d.adnum IS NOT NULL OR a.attidentity <> '')
         """;
 
-    /// <summary>Returns the names of the sequences that were moved.</summary>
+    /// <summary>Returns the names of the sequences that were moved, except the hidden ones of row ids.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(LocalSql sql, CancellationToken cancel)
     {
+        RowIdSequences.AdvanceAll(sql.Engine, cancel);
         var moved = new List<string>();
         foreach (string?[] database in (await sql.Session.QueryAsync("SELECT datname FROM pg_database WHERE datallowconn", cancel))[0].Rows)
         {

@@ -21,11 +21,17 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
         [.. SettlementRecord.ReadAll(coordinator.Database).Where(one => one.Value).Select(one => one.Key)];
 
     /// <summary>The buckets of a table that a replicaset had, by the maps in an image of the home.</summary>
-    public static IReadOnlyList<int> BucketsIn(DatabaseImage home, uint spaceId, string replicaset)
+    public static IReadOnlyList<int> BucketsIn(DatabaseImage home, uint spaceId, string replicaset) =>
+        [.. OwnersIn(home, spaceId).Index().Where(owner => owner.Item == replicaset).Select(owner => owner.Index + 1)];
+
+    /// <summary>The replicaset of each bucket of a table, by its map in an image. Empty if it has no map, or no place yet.</summary>
+    public static IReadOnlyList<string> OwnersIn(DatabaseImage image, uint spaceId)
     {
         byte[] key = ShardMap.KeyOf(spaceId);
-        using IndexCursor map = home.OpenCursor(SystemSpaces.Schema, new KeyRange(key, true, key, true));
-        return map.MoveNext() ? ShardMap.Read(map.Current, home: "").BucketsOf(replicaset) : [];
+        using IndexCursor row = image.OpenCursor(SystemSpaces.Schema, new KeyRange(key, true, key, true));
+        return row.MoveNext() && ShardMap.Read(row.Current, home: "") is { IsUnplaced: false } map
+            ? [.. Enumerable.Range(1, map.BucketCount).Select(map.OwnerOf)]
+            : [];
     }
 
     /// <summary>True while any map names the replicaset.</summary>

@@ -9,8 +9,8 @@ namespace Picodata.Sharding;
 /// </summary>
 /// <param name="Types">For each field, how its values are stored; empty for a dropped column, whose values are never read.</param>
 /// <param name="Computed">The fields that would have got a value in each row when they were added.</param>
-/// <param name="Key">The fields of the primary key.</param>
-/// <param name="Truncations">How often the table was truncated.</param>
+/// <param name="Key">The fields of the primary key. A row id stands alone: it tells rows apart, whatever follows it.</param>
+/// <param name="Truncations">How often the table was truncated. Some DDL does that too, and inserts the rows again.</param>
 public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> Computed, IReadOnlyList<int> Key, long Truncations)
 {
     /// <summary>Null when the image has no such table.</summary>
@@ -22,9 +22,11 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         }
 
         (string Type, bool IsComputed)[] fields = [.. space.Format.Select((field, place) => Describe(field, IsKeyField(space, place)))];
+        int[] key = [.. primary.Parts.Select(part => part.Field)];
+        key = space.Format.ElementAtOrDefault(key[0])?.Name == ColumnDef.RowIdName ? key[..1] : key;
         return new TableShape(
             [.. fields.Select(field => field.Type)], [.. Enumerable.Range(0, fields.Length).Where(at => fields[at].IsComputed)],
-            [.. primary.Parts.Select(part => part.Field)], TruncationsOf(image, spaceId));
+            key, TruncationsOf(image, spaceId));
     }
 
     public static TableShape Read(ref MsgPackReader reader)
@@ -44,7 +46,7 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
 
     /// <summary>What has happened to the table that makes rows of an earlier shape unfit; null when they fit.</summary>
     public string? ChangeSince(TableShape earlier) =>
-        Truncations != earlier.Truncations ? "it was truncated"
+        Truncations != earlier.Truncations ? "it was truncated, or a change of its definition wrote all rows again"
         : !Key.SequenceEqual(earlier.Key) ? "its primary key was changed"
         : Types.Zip(earlier.Types).Any(field => field.First.Length > 0 && field.First != field.Second) ? "the type of a column was changed"
         : Computed.Any(field => field >= earlier.Types.Count) ? "a column with a default or a computed value was added"

@@ -41,6 +41,8 @@ internal sealed partial class ArchivedCluster : IAsyncDisposable
         await UntilNoneAsync("_pico_bucket WHERE state <> 'active' OR target_replicaset_name IS NOT NULL");
     }
 
+    public Task UntilPlacedAsync() => UntilNoneAsync("_pico_placement WHERE pending_tables > 0");
+
     /// <summary>Waits until a restorable mark has all that was committed before the call.</summary>
     public async Task UntilArchivedAsync()
     {

@@ -96,6 +96,43 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         Assert.Equal("1, 100", await restored.ScalarAsync(Shifts));
     }
 
+    [Fact]
+    public async Task The_homes_backup_gives_rows_that_have_moved_or_were_altered_since()
+    {
+        await cluster.Home.ScalarAsync("CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_2");
+        await cluster.Home.ScalarAsync("""
+            CREATE TABLE s.placed AS SELECT id FROM acc;
+            CREATE TABLE keyless (k int NOT NULL) DISTRIBUTED BY (k); INSERT INTO keyless SELECT id FROM acc;
+            CREATE TABLE later (k int) DISTRIBUTED BY (k); INSERT INTO later SELECT nullif(id, 100) FROM acc;
+            CREATE TABLE twice (k int, n int, v int, PRIMARY KEY (k, n)) DISTRIBUTED BY (k);
+            INSERT INTO twice SELECT id, n, 0 FROM acc, generate_series(1, 2) n
+            """);
+        await cluster.UntilSpreadAsync("keyless", "twice");
+        await cluster.UntilPlacedAsync();
+        await cluster.Home.ScalarAsync("BACKUP");
+
+        await cluster.Home.ScalarAsync("ALTER SCHEMA s SET REPLICASET default_1");
+        await cluster.Home.ScalarAsync("INSERT INTO keyless SELECT generate_series(1, 300)");
+        await cluster.Home.ScalarAsync("DELETE FROM later WHERE k IS NULL");
+        await cluster.Home.ScalarAsync("ALTER TABLE later ALTER k SET NOT NULL");
+        await cluster.Home.ScalarAsync("DELETE FROM twice WHERE n = 2; CREATE UNIQUE INDEX ON twice (k, v)");
+        await cluster.UntilSpreadAsync("later");
+        await cluster.UntilPlacedAsync();
+        await cluster.Home.ScalarAsync("CREATE TABLE last (id int PRIMARY KEY)");
+        cluster.Kill();
+
+        (InstanceProcess restored, string output) = await cluster.RestoreAsync(
+            "restored", 3, ["restore", "--path", cluster.Backups, "--with-directory", cluster.Processes["i2"].Directory, "--incomplete"]);
+
+        Assert.Contains("to 100 rows of s.placed that have moved to a replicaset without a directory", output, StringComparison.Ordinal);
+        Assert.Contains("1 rows of later at default_1: they violate a NOT NULL", output, StringComparison.Ordinal);
+        Assert.Equal(100L, await restored.ScalarAsync("SELECT count(*) FROM s.placed"));
+        Assert.Equal(99L, await restored.ScalarAsync("SELECT count(*) FROM later"));
+        Assert.Equal("100 100", await restored.ScalarAsync("SELECT count(*) || ' ' || count(DISTINCT k) FROM twice"));
+        await restored.ScalarAsync("INSERT INTO keyless SELECT 777 FROM generate_series(1, 300)");
+        Assert.Equal(0L, await restored.ScalarAsync("SELECT count(*) - count(DISTINCT ctid) FROM keyless"));
+    }
+
     /// <summary>Both copies have the first shift. Only the later one has a second shift and the table <c>later</c>.</summary>
     private async Task CopyAroundShiftAsync(string first, string second)
     {

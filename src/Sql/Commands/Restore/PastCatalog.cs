@@ -31,6 +31,14 @@ public sealed class PastCatalog : IDisposable
 
     internal CatalogSnapshot Catalog => State.Catalog;
 
+    /// <summary>The tables that can be spread, by the catalog in some rows. Their numbers of buckets are not known.</summary>
+    public static IReadOnlyList<SpreadTable> SpreadTablesOf(ReplayedRows rows)
+    {
+        using Transaction reading = rows.BeginReading();
+        CatalogSnapshot catalog = Load(reading, AnyTier, null).Catalog;
+        return [.. catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
+    }
+
     /// <summary>Where a database, a schema or a table is; null for other objects.</summary>
     public ObjectPath? PathOf(CatalogObject one) => one.Definition switch
     {

@@ -15,7 +15,7 @@ public sealed class TableShapeTests
     [InlineData("alter table t alter column n set default 5", null)]
     [InlineData("create index on t (n)", null)]
     [InlineData("create index on t (lower(v))", "a column with a default or a computed value was added")]
-    [InlineData("truncate t", "it was truncated")]
+    [InlineData("truncate t", "it was truncated, or a change of its definition wrote all rows again")]
     [InlineData("alter table t alter column n type text", "the type of a column was changed")]
     [InlineData("alter table t alter column v type varchar(3)", "the type of a column was changed")]
     [InlineData("alter table t add column x int default 5", "a column with a default or a computed value was added")]

@@ -1,0 +1,20 @@
+using Picodata.Storage;
+
+namespace Picodata.Backup;
+
+/// <summary>Returns the bucket of a stored row, counted from 1.</summary>
+public delegate int RowBucket(ReadOnlySpan<byte> row);
+
+/// <summary>Where the rows of a spread table are at one moment.</summary>
+/// <param name="Owners">The replicaset of each bucket, in their order.</param>
+public sealed record TableBuckets(IReadOnlyList<string> Owners, RowBucket BucketOf);
+
+/// <summary>What a <see cref="Salvage"/> has to know of SQL and of sharding.</summary>
+public interface ISalvageRules
+{
+    /// <summary>Tells why the rows that a table has in one image do not fit its definition in a newer one; null if they do.</summary>
+    string? ObstacleOf(DatabaseImage stored, DatabaseImage newest, uint spaceId);
+
+    /// <summary>The tables that have a bucket map in a replicaset's catalog, by their ids. The other tables are at the home.</summary>
+    IReadOnlyDictionary<uint, TableBuckets> BucketsOf(ReplayedRows rows);
+}
