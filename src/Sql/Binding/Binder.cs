@@ -65,7 +65,7 @@ public sealed class Binder
             WithBinder.CheckWritingCtes(context, bound, writes);
         }
 
-        (bound.Accesses, bound.HasTextOfUsers, bound.HasStoredCalls) = (Uses.Accesses, Uses.HasTextOfUsers, Uses.StoredCalls > 0);
+        (bound.Accesses, bound.HasTextOfUsers) = (Uses.Accesses, Uses.HasTextOfUsers);
         bound.ParameterTypes = shared.Parameters.Finish();
         bound.WideParameterTypes = shared.Parameters.Widened(bound.ParameterTypes);
         return bound;

@@ -103,9 +103,6 @@ public abstract class BoundStatement
     /// <inheritdoc cref="StatementUses.HasTextOfUsers"/>
     internal bool HasTextOfUsers { get; set; }
 
-    /// <summary>True if it calls stored functions, also inlined ones.</summary>
-    internal bool HasStoredCalls { get; set; }
-
     /// <summary>The LSN of the newest catalog that is known to have the rules which the statement was bound with.</summary>
     internal long RulesHoldAt { get; set; }
 

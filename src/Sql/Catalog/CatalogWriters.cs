@@ -68,13 +68,13 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         }
     }
 
-    /// <summary>True if a commit after an LSN has changed the definition of any of some objects, or may have.</summary>
-    public bool HasChangedAny(IEnumerable<uint> oids, long lsn)
+    /// <summary>The last commit that has changed the definition of an object, or may have.</summary>
+    public long LastChangeOf(uint oid)
     {
         lock (guard)
         {
             NoteEnded();
-            return oids.Any(oid => LastOf(CatalogPart.Definition(oid), countsShared: false) > lsn);
+            return LastOf(CatalogPart.Definition(oid), countsShared: false);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
     private readonly Dictionary<(string Text, uint Actor), CatalogState> views = [];
 
     private readonly SettingWatch ofPath = settings.Watch(Setting);
-    private (CatalogState? All, uint Actor) known;
+    private (CatalogState? All, UserCatalog? Users, uint Actor) known;
     private CatalogState seen = null!;
 
     /// <summary>The names in a search path: quoted ones as they are, others in lower case. Null when it is no list.</summary>
@@ -56,31 +56,33 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
         return -1;
     }
 
-    /// <summary>The same object as long as the catalog, the setting and the user are the same.</summary>
-    public CatalogState See(CatalogState all)
+    /// <summary>The same object as long as the catalog, the rights, the setting and the user are the same.</summary>
+    /// <param name="users">They decide which schemas may be used, and may be newer than the catalog.</param>
+    public CatalogState See(CatalogState all, UserCatalog users)
     {
-        if (ofPath.IsCurrent && ReferenceEquals(all, known.All) && settings.Identity!.ActorId == known.Actor)
+        bool isKnown = ReferenceEquals(all, known.All) && ReferenceEquals(users, known.Users);
+        if (ofPath.IsCurrent && isKnown && settings.Identity!.ActorId == known.Actor)
         {
             return seen;
         }
 
         (string text, uint actor) = (settings.Get(Setting), settings.Identity!.ActorId);
-        if (!ReferenceEquals(all, known.All) || views.Count >= MostViews)
+        if (!isKnown || views.Count >= MostViews)
         {
             views.Clear();
         }
 
-        seen = views.GetValueOrDefault((text, actor)) ?? (views[(text, actor)] = all.Along(Resolve(all, text, actor)));
-        (known, ofPath.IsCurrent) = ((all, actor), true);
+        seen = views.GetValueOrDefault((text, actor)) ?? (views[(text, actor)] = all.Along(Resolve(all, users, text, actor)));
+        (known, ofPath.IsCurrent) = ((all, users, actor), true);
         return seen;
     }
 
-    private SearchPath Resolve(CatalogState state, string text, uint actor)
+    private SearchPath Resolve(CatalogState state, UserCatalog users, string text, uint actor)
     {
         Namespaces all = state.Catalog.Namespaces;
         SchemaDef? own = all.FindSchema(temporary);
         uint[] denied = actor == UserCatalog.Admin ? []
-            : [.. all.Schemas.Where(schema => schema.Database == database && !schema.IsTemporary && !AccessGate.MayUse(state.Users, actor, schema)).Select(schema => schema.Oid)];
+            : [.. all.Schemas.Where(schema => schema.Database == database && !schema.IsTemporary && !AccessGate.MayUse(users, actor, schema)).Select(schema => schema.Oid)];
         List<string> names = (Split(text) ?? [text]).FindAll(name => name.Length > 0);
         SchemaDef[] named = [.. names.Select(Find).OfType<SchemaDef>().Distinct()];
         SchemaDef? fallback = names.Count > 0 && database == DatabaseDef.FirstOid && !state.Config.Bool(StrictParameter) ? Find("public") : null;

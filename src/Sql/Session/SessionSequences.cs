@@ -102,6 +102,11 @@ internal sealed class SessionSequences(
     {
         evaluation.RequireHome();
         SequenceDef sequence = Find(sequenceOid, AccessCommand.SetValue);
+        if (transaction.Storage!.KeepsView)
+        {
+            OutdatedRules.RefuseFormerOwners(engine, transaction.Catalog);
+        }
+
         if (value < sequence.Minimum || value > sequence.Maximum)
         {
             throw new DbException(SqlStates.NumericValueOutOfRange, $"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Minimum}..{sequence.Maximum})");

@@ -251,7 +251,7 @@ internal sealed class SessionTransaction(
     // ---- the catalog that it sees
 
     /// <summary>The catalog that the next statement sees.</summary>
-    public CatalogState Catalog => path.See(WholeCatalog);
+    public CatalogState Catalog => See(WholeCatalog);
 
     private CatalogState WholeCatalog
     {
@@ -272,6 +272,10 @@ internal sealed class SessionTransaction(
             return changes.Own is { } loaded && loaded.SchemaVersion == version && !IsOutdated(loaded, current) ? loaded : LoadOwn();
         }
     }
+
+    /// <summary>A revoke holds at once, also for a transaction that keeps the catalog of its snapshot.</summary>
+    private CatalogState See(CatalogState whole) =>
+        path.See(whole, Storage is { KeepsView: true } && !HasUserChanges ? engine.State.Users : whole.Users);
 
     /// <summary>True when a load would show more of other transactions' DDL. Not all DDL changes the version of the spaces.</summary>
     private bool IsOutdated(CatalogState own, Transaction current) =>
@@ -308,7 +312,7 @@ internal sealed class SessionTransaction(
     public CatalogState Reload()
     {
         changes.HasDdl = true;
-        return path.See(changes.Own = engine.Load(Storage!, changes.Latest));
+        return See(changes.Own = engine.Load(Storage!, changes.Latest));
     }
 
     /// <summary>What the open statement has done to the catalog is taken back.</summary>

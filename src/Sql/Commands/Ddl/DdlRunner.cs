@@ -105,6 +105,11 @@ internal sealed class DdlRunner(
     private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run, ref int doubts)
     {
         DdlContext context = MakeContext(current, statement);
+        if (current.KeepsView)
+        {
+            OutdatedRules.RefuseFormerOwners(instance, context.State);
+        }
+
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
         string tag;

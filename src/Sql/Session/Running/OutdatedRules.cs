@@ -1,68 +1,80 @@
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
-using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// A transaction with a fixed snapshot may plan with the catalog of that snapshot. It can read by old definitions, but it must not write by
-/// old constraints, types or functions, nor read by old policies.
+/// A transaction with a fixed snapshot may keep the catalog of that snapshot. It can read by old definitions, but it must not change
+/// anything by them, nor read by old policies.
 /// </summary>
 internal static class OutdatedRules
 {
-    /// <summary>Throws 40001 if another transaction has changed such a rule since the plan's catalog. The tables must be locked.</summary>
-    public static void Refuse(SqlEngine engine, CachedPlan plan)
+    /// <summary>Throws 40001 if another transaction has changed a rule since the plan's catalog. The tables must be locked.</summary>
+    public static void Refuse(IInstance instance, CachedPlan plan)
     {
-        CatalogState newest = engine.State;
+        CatalogState newest = instance.State;
         if (plan.Catalog.Lsn >= newest.Lsn || plan.Bound.RulesHoldAt >= newest.Lsn)
         {
             return;
         }
 
-        TableDef[] ruled =
+        // Any view, type or function may matter: a function's statements and its caller's are planned apart.
+        CatalogSnapshot catalog = plan.Catalog.Catalog;
+        Owned[] ruled =
         [
             .. plan.Bound.AllAccesses.Where(access => access.Writes || HasPolicies(access.Relation, newest))
-                .Select(access => access.Relation).OfType<TableDef>().Where(table => !table.IsSystem).Distinct(),
+                .Select(access => Of(access.Relation)),
         ];
-        CatalogWriters writers = ((IInstance)engine).CatalogWriters;
-        foreach (TableDef table in ruled)
+        if (ruled.Length > 0)
         {
-            if (writers.HasChangedAny([table.Oid, .. TypesOf(table)], plan.Catalog.Lsn))
-            {
-                throw Changed($"table \"{table.Name}\" or the type of one of its columns");
-            }
-        }
-
-        // The functions that a body calls are not known before it runs.
-        if (ruled.Length > 0 && (plan.CallsRoutines || plan.Bound.HasStoredCalls)
-            && writers.HasChangedAny(plan.Catalog.Catalog.StoredRoutines.Functions.Select(function => function.Oid), plan.Catalog.Lsn))
-        {
-            throw Changed("a function");
+            IEnumerable<Owned> shared = catalog.AllRelations.OfType<ViewDef>().Select(Of).Concat(CodeIn(catalog))
+                .Where(one => catalog.Namespaces.FindSchema(one.Schema) is not { IsTemporary: true });
+            RequireUnchanged(instance, plan.Catalog, ruled.Concat(shared));
         }
 
         plan.Bound.RulesHoldAt = newest.Lsn;
     }
 
+    /// <summary>Throws 40001 if another transaction has given any object to another owner since a catalog.</summary>
+    public static void RefuseFormerOwners(IInstance instance, CatalogState state)
+    {
+        CatalogState newest = instance.State;
+        if (state.Lsn < newest.Lsn)
+        {
+            ILookup<uint, uint> owners = AllIn(newest.Catalog).ToLookup(one => one.Oid, one => one.Owner);
+            RequireUnchanged(instance, state, AllIn(state.Catalog).Where(one => owners[one.Oid].Any(owner => owner != one.Owner)));
+        }
+    }
+
+    private static void RequireUnchanged(IInstance instance, CatalogState state, IEnumerable<Owned> objects)
+    {
+        if (objects.Any(one => instance.CatalogWriters.LastChangeOf(one.Oid) > state.Lsn))
+        {
+            throw new DbException(
+                SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of a definition",
+                "The transaction uses the definitions of its snapshot.", "run the transaction again");
+        }
+    }
+
     private static bool HasPolicies(Relation relation, CatalogState newest) =>
         relation is TableDef table && (table.RowSecurity.IsEnabled || newest.ExtrasOf(table.SpaceId).Security.IsEnabled);
 
-    /// <summary>The objects that define the types of a table's columns, at any depth.</summary>
-    private static IEnumerable<uint> TypesOf(TableDef table)
-    {
-        HashSet<UserType> found = [];
-        var open = new Stack<SqlType>(table.Columns.Select(column => column.DeclaredType));
-        while (open.TryPop(out SqlType? type))
-        {
-            if (UserType.Of(type) is { } defined && found.Add(defined))
-            {
-                defined.Parts.ToList().ForEach(open.Push);
-            }
-        }
+    private static Owned Of(Relation relation) => new(relation.Oid, relation.Owner, relation.SchemaOid);
 
-        return found.Select(defined => CatalogListing.OwnerOf(defined.Type));
-    }
+    private static IEnumerable<Owned> CodeIn(CatalogSnapshot catalog) =>
+    [
+        .. catalog.Types.All.Select(type => new Owned(type.Type.Oid, type.Row.Owner, type.Row.SchemaOid)),
+        .. catalog.StoredRoutines.Functions.Select(function => new Owned(function.Oid, function.Owner, function.SchemaOid)),
+        .. catalog.AllRoutines.Select(routine => new Owned(routine.Oid, routine.Owner)),
+    ];
 
-    private static DbException Changed(string what) => new(
-        SqlStates.SerializationFailure, $"{what} was changed after the transaction began", hint: "run the transaction again");
+    private static IEnumerable<Owned> AllIn(CatalogSnapshot catalog) =>
+    [
+        .. catalog.AllRelations.Select(Of), .. CodeIn(catalog),
+        .. catalog.Namespaces.Schemas.Select(schema => new Owned(schema.Oid, schema.Owner)),
+        .. catalog.Namespaces.Databases.Select(database => new Owned(database.Oid, database.Owner)),
+    ];
+
+    private sealed record Owned(uint Oid, uint Owner, uint Schema = 0);
 }

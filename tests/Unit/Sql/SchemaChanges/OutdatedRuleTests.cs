@@ -24,8 +24,17 @@ public sealed class OutdatedRuleTests
         create table guarded (id int primary key);
         alter table guarded enable row level security;
         create policy p on guarded using (may());
+        create view narrow as select * from plain;
+        create function as_admin() returns void language sql security definer as 'insert into plain values (7)';
+        create schema s;
+        create table s.t (id int primary key);
+        create table given (id int primary key);
+        create sequence numbers;
         create user u password 'Secret-word-1';
-        grant all on plain, t, deep, moods, stamped, guarded to u
+        alter table given owner to u;
+        alter sequence numbers owner to u;
+        grant usage on schema s to u;
+        grant all on plain, t, deep, moods, stamped, guarded, narrow, s.t to u
         """;
 
     private const string Narrow = "alter domain d add check (value < 100)";
@@ -42,6 +51,11 @@ public sealed class OutdatedRuleTests
     [InlineData(Forbid, "select * from guarded")]
     [InlineData("alter policy p on guarded using (false)", "select * from guarded")]
     [InlineData("alter table plain enable row level security", "select * from plain")]
+    [InlineData("create or replace view narrow as select * from plain where id < 0", "update narrow set id = 1")]
+    [InlineData("alter function as_admin security invoker", "select as_admin()")]
+    [InlineData("alter table given owner to admin", "grant all on given to public")]
+    [InlineData("alter table given owner to admin", "truncate given")]
+    [InlineData("alter sequence numbers owner to admin", "select setval('numbers', 5)")]
     public async Task An_old_snapshot_is_refused(string change, string statement)
     {
         await using SqlServer server = await SqlServer.StartAsync();
@@ -52,8 +66,7 @@ public sealed class OutdatedRuleTests
 
     [Theory]
     [InlineData(Narrow, "select * from t")]
-    [InlineData(Narrow, "insert into plain values (1)")]
-    [InlineData(Forbid, "insert into t values (1, 1)")]
+    [InlineData("alter table t add check (v > 0); truncate moods", "insert into plain values (1); truncate given")]
     [InlineData(Forbid, "select may() from plain")]
     [InlineData("create function other() returns int language sql as 'select 1'", "insert into stamped values (1); select * from guarded")]
     public async Task An_old_snapshot_goes_on_if_its_rules_stand(string change, string statement)
@@ -62,6 +75,27 @@ public sealed class OutdatedRuleTests
         await using SqlClient old = await BeginBeforeAsync(server, change);
 
         Assert.Equal("", await old.RunAsync($"{statement}; commit"));
+    }
+
+    [Fact]
+    public async Task The_temporary_objects_of_others_do_not_count()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient other = server.Connect();
+        await other.RunAsync("create temp view mine as select 1");
+        await using SqlClient old = await BeginBeforeAsync(server, "select 1");
+        await other.RunAsync("drop view mine");
+
+        Assert.Equal("(1)", await old.RunAsync("insert into plain values (1) returning id"));
+    }
+
+    [Fact]
+    public async Task An_old_snapshot_loses_a_schema_at_once()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient old = await BeginBeforeAsync(server, "revoke usage on schema s from u");
+
+        Assert.Null(await old.TryAsync("update s.t set id = 1", "42501"));
     }
 
     [Fact]
