@@ -108,9 +108,22 @@ public sealed class DirectoryLog
         return (rows, snapshot.Header.VClock.With(component, lsn));
     }
 
-    /// <summary>The rows at the end of the logs. The caller disposes of them.</summary>
+    /// <summary>The rows at the end of the logs, and the LSN of that end. The caller disposes of the rows.</summary>
     /// <param name="see">Sees each transaction before it is applied.</param>
-    internal ReplayedRows Rows(TransactionVisitor see) => Replay(Newest, see);
+    internal (ReplayedRows Rows, long Lsn) Rows(TransactionVisitor see)
+    {
+        long lsn = Newest.Header.VClock.With(0, 0).Signature;
+        ReplayedRows rows = Replay(Newest, (in LogTransaction transaction) =>
+        {
+            foreach (ref readonly LogRow row in transaction.Rows)
+            {
+                lsn = row.Header.ReplicaId == 0 ? lsn : Math.Max(lsn, row.Header.Lsn);
+            }
+
+            return see(transaction);
+        });
+        return (rows, lsn);
+    }
 
     /// <summary>0 for a transaction of replica-local rows.</summary>
     private static long LastLsn(in LogTransaction transaction, int component)

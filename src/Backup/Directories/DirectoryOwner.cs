@@ -10,13 +10,16 @@ namespace Picodata.Backup;
 /// <param name="Others">The names of the cluster's other instances.</param>
 internal sealed record DirectoryOwner(string Instance, string Replicaset, string? Home, IReadOnlyList<string> Others)
 {
+    public Guid ReplicasetUuid { get; private init; }
+
     public static DirectoryOwner Read(DatabaseImage image, Guid instance)
     {
         (string name, string replicaset, string? home) = ("", "", null);
+        Guid replicasetUuid = default;
         var others = new List<string>();
         foreach (byte[] tuple in RowsOf(image, SystemSpaces.PicoInstance))
         {
-            // [name, uuid, raft_id, replicaset_name, ...]
+            // [name, uuid, raft_id, replicaset_name, replicaset_uuid, ...]
             var row = new MsgPackReader(tuple);
             row.ReadArrayHead();
             string member = row.ReadString();
@@ -24,6 +27,7 @@ internal sealed record DirectoryOwner(string Instance, string Replicaset, string
             {
                 row.Skip();
                 (name, replicaset) = (member, row.ReadString());
+                _ = Guid.TryParse(row.ReadString(), out replicasetUuid);
             }
             else
             {
@@ -39,7 +43,7 @@ internal sealed record DirectoryOwner(string Instance, string Replicaset, string
             home = row.ReadString() == "data_replicaset" ? row.ReadString() : home;
         }
 
-        return new DirectoryOwner(name, replicaset, home, others);
+        return new DirectoryOwner(name, replicaset, home, others) { ReplicasetUuid = replicasetUuid };
     }
 
     private static List<byte[]> RowsOf(DatabaseImage image, uint spaceId)

@@ -15,6 +15,9 @@ public interface ISalvageRules
     /// <summary>Tells why the rows that a table has in one image do not fit its definition in a newer one; null if they do.</summary>
     string? ObstacleOf(DatabaseImage stored, DatabaseImage newest, uint spaceId);
 
+    /// <summary>The field of a table's row id if its primary index has further parts, and so accepts a repeated one.</summary>
+    int? RowIdFieldOf(SpaceDef table);
+
     /// <summary>The tables that have a bucket map in a replicaset's catalog, by their ids. The other tables are at the home.</summary>
     IReadOnlyDictionary<uint, TableBuckets> BucketsOf(ReplayedRows rows);
 }

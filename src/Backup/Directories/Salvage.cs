@@ -86,6 +86,7 @@ public sealed class Salvage : IDisposable
         IReadOnlyDictionary<uint, TableBuckets> maps = rules.BucketsOf(newest.Rows);
         Dictionary<uint, Func<ReadOnlySpan<byte>, bool>> missing = MissingBuckets(sources, maps);
         using ReplayedRows? earlier = missing.Count > 0 ? sources.LoadCluster(missing.Keys) : null;
+        ILookup<uint, int> known = KnownBuckets(sources, maps);
         using DatabaseImage catalog = newest.Rows.OpenImage();
         HashSet<uint> sharded = [.. catalog.ShardedSpaces().Select(space => space.Id)];
         catalog.Restrict(space => !sharded.Contains(space));
@@ -110,7 +111,7 @@ public sealed class Salvage : IDisposable
         ];
         foreach (IGrouping<uint, TableSource> table in all.GroupBy(source => source.SpaceId))
         {
-            AddTable([.. table], catalog, maps.GetValueOrDefault(table.Key), sources.Current);
+            AddTable([.. table], catalog, maps.GetValueOrDefault(table.Key), sources.Current, [.. known[table.Key]]);
         }
     }
 
@@ -123,6 +124,20 @@ public sealed class Salvage : IDisposable
                 .Select(table => new TableSource(table.Id, replicaset.Rows, replicaset.Name, isCurrent)),
         ];
     }
+
+    /// <summary>
+    /// The buckets that a directory has, even if they are empty. Its own map must agree with the newest, and no prepared part may be left
+    /// that could hold their rows.
+    /// </summary>
+    private ILookup<uint, int> KnownBuckets(SalvageSources sources, IReadOnlyDictionary<uint, TableBuckets> newest) =>
+    (
+        from replicaset in sources.All
+        where sources.Current.Contains(replicaset.Name) && replicaset.Rows.Prepared().Count == 0
+        from table in rules.BucketsOf(replicaset.Rows)
+        let owners = newest.GetValueOrDefault(table.Key)?.Owners ?? []
+        from place in Enumerable.Range(0, Math.Min(owners.Count, table.Value.Owners.Count))
+        where owners[place] == replicaset.Name && table.Value.Owners[place] == replicaset.Name
+        select (Table: table.Key, Bucket: place + 1)).ToLookup(one => one.Table, one => one.Bucket);
 
     /// <summary>For each table with buckets of G4, a test of whether a row is in one of them.</summary>
     private Dictionary<uint, Func<ReadOnlySpan<byte>, bool>> MissingBuckets(
@@ -179,7 +194,8 @@ public sealed class Salvage : IDisposable
         return sequence.MoveNext();
     }
 
-    private void AddTable(List<TableSource> sources, DatabaseImage catalog, TableBuckets? map, IReadOnlySet<string> current)
+    private void AddTable(
+        List<TableSource> sources, DatabaseImage catalog, TableBuckets? map, IReadOnlySet<string> current, HashSet<int> known)
     {
         uint id = sources[0].SpaceId;
         var fitting = new List<(TableSource Source, SpaceDef Stored)>();
@@ -203,8 +219,9 @@ public sealed class Salvage : IDisposable
             return;
         }
 
-        var table = new SalvagedTable(catalog.Schema.Space(id)!, map, current, Rows, cancel);
-        fitting.ForEach(one => table.Expect(one.Stored));
+        SpaceDef newest = catalog.Schema.Space(id)!;
+        var sieve = new RowSieve(RowConstraints.Of(newest).AddedSince(fitting.Select(one => one.Stored)));
+        var table = new SalvagedTable(id, map, current, sieve, Rows, cancel) { Known = known, RowIdField = rules.RowIdFieldOf(newest) };
         foreach ((TableSource source, SpaceDef stored) in fitting)
         {
             long before = Rows.CountOf(id);

@@ -34,11 +34,14 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
     /// <summary>What the rows of replicasets without a directory lack.</summary>
     public IReadOnlyList<string> LeftOut => missing;
 
+    /// <summary>The replicasets at the point in time, and then at the backup.</summary>
+    private IEnumerable<PartPoint> Parts => (point.Parts ?? []).Concat(point.Manifest.Parts.Select(PartPoint.AtCut));
+
     public void Load(IFileSystem files, IReadOnlyList<string> directories, Func<Guid, ArchiveIndex> archiveOf)
     {
         foreach (string directory in directories)
         {
-            LoadDirectory(files, directory);
+            LoadDirectory(files, directory, archiveOf);
         }
 
         ReplayedRows home = BackupRows.LoadHome(context, chain, null);
@@ -77,12 +80,12 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         $"backup {point.Manifest.Name}{(time > point.Manifest.Moment ? " and the archive" : "")}, "
         + $"up to LSN {end.Lsn} of {RecoveryTarget.Format(time)}";
 
-    private void LoadDirectory(IFileSystem files, string directory)
+    private void LoadDirectory(IFileSystem files, string directory, Func<Guid, ArchiveIndex> archiveOf)
     {
         InstanceData.Require(files, directory);
         context.Progress($"loading {directory}", 0, 100);
         var log = new DirectoryLog(files, directory, context.Cancel);
-        ReplayedRows rows = log.Rows((in LogTransaction transaction) =>
+        (ReplayedRows rows, long lsn) = log.Rows((in LogTransaction transaction) =>
         {
             SchemaKeys.AddCommitted(transaction, context.Decided!);
             return true;
@@ -94,7 +97,7 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         }
 
         bool isSecond = !current.Add(owner.Replicaset);
-        loaded.Add(new SalvagedReplicaset(owner.Replicaset, rows, HomeLsnOf(rows), $"the directory {directory}"));
+        loaded.Add(new SalvagedReplicaset(owner.Replicaset, rows, HomeLsnOf(rows), $"the directory {directory}, up to LSN {lsn}"));
         if (isSecond)
         {
             throw new BackupException(
@@ -107,12 +110,19 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
                 $"{directory} belongs to the home replicaset, so the home is not lost: start it with the others, "
                 + "and run `picodata recover`");
         }
+
+        if (Parts.Where(part => part.Uuid == owner.ReplicasetUuid && !part.IsUnmarked).Select(part => part.Place.Lsn)
+            .Append(archiveOf(owner.ReplicasetUuid).End).Max() is var saved && saved > lsn)
+        {
+            throw new BackupException(
+                $"{directory} ends at LSN {lsn}, but the backup or the archive has {owner.Replicaset} up to LSN {saved}: "
+                + "specify the directory of its last primary, or none for this replicaset");
+        }
     }
 
     private void LoadPart(string name, Func<Guid, ArchiveIndex> archiveOf)
     {
-        IEnumerable<PartPoint> known = (point.Parts ?? []).Concat(point.Manifest.Parts.Select(PartPoint.AtCut));
-        if (known.FirstOrDefault(part => part.Replicaset == name)?.Uuid is not { } uuid)
+        if (Parts.FirstOrDefault(part => part.Replicaset == name)?.Uuid is not { } uuid)
         {
             missing.Add($"all rows of replicaset {name}: its directory was not given, and the backup has no part for it");
             return;

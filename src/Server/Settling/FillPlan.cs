@@ -7,7 +7,11 @@ namespace Picodata.Server;
 /// <summary>Some lost buckets of one table, and where their rows come from.</summary>
 /// <param name="IsEarlier">From the whole cluster at an earlier point in time, not from the end of the replicaset's own archive.</param>
 /// <param name="Obstacle">Why the rows do not fit the table any more; null when they do.</param>
-internal sealed record FillShare(LostTable Table, HashSet<int> Buckets, long Rows, bool IsEarlier, string? Obstacle);
+internal sealed record FillShare(LostTable Table, HashSet<int> Buckets, long Rows, bool IsEarlier, string? Obstacle)
+{
+    /// <summary>Further rows, which violate a NOT NULL or a unique key that was added later.</summary>
+    public long Unfit { get; init; }
+}
 
 /// <summary>
 /// Finds the rows of each lost bucket in backup and archive (docs/internals/settling.md, "Which rows"). Used by one thread.
@@ -41,12 +45,15 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         }
 
         using DatabaseImage image = share.IsEarlier ? Cluster.OpenImage() : part.OpenImage();
+        RowSieve sieve = SieveOf(image, share.Table);
         using IndexCursor cursor = image.OpenCursor(share.Table.SpaceId, KeyRange.All);
         while (cursor.MoveNext())
         {
-            if (share.Table.BucketOf(cursor.Current) is var bucket && share.Buckets.Contains(bucket))
+            ReadOnlySpan<byte> row = cursor.Current;
+            if (sieve.IsComplete(row) && sieve.TryTakeKeys(row)
+                && share.Table.BucketOf(row) is var bucket && share.Buckets.Contains(bucket))
             {
-                (rows.GetValueOrDefault(bucket) ?? (rows[bucket] = [])).Add(cursor.Current.ToArray());
+                (rows.GetValueOrDefault(bucket) ?? (rows[bucket] = [])).Add(row.ToArray());
             }
         }
 
@@ -59,34 +66,44 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         cluster?.Dispose();
     }
 
-    /// <summary>The rows of a table in each of its lost buckets that has any, and why they do not fit.</summary>
-    private static (Dictionary<int, long> Rows, string? Change) Count(DatabaseImage image, LostTable table)
+    private static RowSieve SieveOf(DatabaseImage image, LostTable table) =>
+        new(table.Shape.Constraints.AddedSince(image.Schema.Space(table.SpaceId)!));
+
+    private static Found Count(DatabaseImage image, LostTable table)
     {
-        Dictionary<int, long> rows = [];
         if (TableShape.Of(image, table.SpaceId) is not { } earlier)
         {
-            return (rows, null);
+            return new Found([], null);
         }
 
         // the fields of another primary key may be missing in these rows
         string? change = table.Shape.ChangeSince(earlier);
-        bool hasKey = table.Shape.Key.SequenceEqual(earlier.Key);
-        using IndexCursor cursor = image.OpenCursor(table.SpaceId, KeyRange.All);
-        while (hasKey && cursor.MoveNext())
+        if (!table.Shape.Key.SequenceEqual(earlier.Key))
         {
-            int bucket = table.BucketOf(cursor.Current);
-            rows[bucket] = rows.GetValueOrDefault(bucket) + 1;
+            return new Found(table.Buckets.ToDictionary(bucket => bucket, _ => (0L, 0L)), change);
         }
 
-        return (hasKey ? rows : table.Buckets.ToDictionary(bucket => bucket, _ => 0L), change);
+        Dictionary<int, (long Fit, long Unfit)> rows = [];
+        RowSieve sieve = SieveOf(image, table);
+        using IndexCursor cursor = image.OpenCursor(table.SpaceId, KeyRange.All);
+        while (cursor.MoveNext())
+        {
+            int bucket = table.BucketOf(cursor.Current);
+            (long fit, long unfit) = rows.GetValueOrDefault(bucket);
+            rows[bucket] = sieve.IsComplete(cursor.Current) && sieve.TryTakeKeys(cursor.Current) ? (fit + 1, unfit) : (fit, unfit + 1);
+        }
+
+        return new Found(rows, change);
     }
 
-    private static FillShare Share(
-        LostTable table, IEnumerable<int> buckets, (Dictionary<int, long> Rows, string? Change) found, bool isEarlier)
+    private static FillShare Share(LostTable table, IEnumerable<int> buckets, Found found, bool isEarlier)
     {
         HashSet<int> own = [.. buckets];
         string? obstacle = own.Any(found.Rows.ContainsKey) ? found.Change : null;
-        return new FillShare(table, own, own.Sum(bucket => found.Rows.GetValueOrDefault(bucket)), isEarlier, obstacle);
+        return new FillShare(table, own, own.Sum(bucket => found.Rows.GetValueOrDefault(bucket).Fit), isEarlier, obstacle)
+        {
+            Unfit = obstacle is null ? own.Sum(bucket => found.Rows.GetValueOrDefault(bucket).Unfit) : 0,
+        };
     }
 
     private IEnumerable<FillShare> Divide(LostTable table)
@@ -98,7 +115,7 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
             return [new FillShare(table, [.. table.Buckets], 0, false, Newer)];
         }
 
-        (Dictionary<int, long> Rows, string? Change) found = Count(end, table);
+        Found found = Count(end, table);
         HashSet<int> own = [.. found.Rows.Keys, .. IsAtPoint ? Settlement.BucketsIn(home, table.SpaceId, name) : []];
         if (table.KeyFields.Count == 0)
         {
@@ -116,4 +133,8 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         using DatabaseImage all = Cluster.OpenImage();
         return [first, Share(table, others, Count(all, table), isEarlier: true)];
     }
+
+    /// <summary>The rows of a table in each bucket that has any.</summary>
+    /// <param name="Change">Why none of them fits the table any more; null when they do.</param>
+    private sealed record Found(Dictionary<int, (long Fit, long Unfit)> Rows, string? Change);
 }

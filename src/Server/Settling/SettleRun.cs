@@ -56,6 +56,9 @@ internal sealed class SettleRun(
 
     private static string Title(FillShare share) => $"{share.Table.Name}: {share.Buckets.Count} of {share.Table.BucketCount} buckets";
 
+    private static string Unfit(FillShare share) =>
+        share.Unfit == 0 ? "" : $"; {share.Unfit} more are LEFT OUT: they violate a NOT NULL or a unique key that was added later";
+
     private bool IsOpened(FillShare share) => share.Obstacle is null || wish.GivesUp;
 
     private string? WhatIsMissing(SettleState state, bool isDamaged) =>
@@ -88,8 +91,8 @@ internal sealed class SettleRun(
     {
         { Obstacle: { } obstacle } => $"{Title(share)} {(wish.GivesUp ? "are GIVEN UP" : "stay CLOSED")}: {obstacle}",
         { IsEarlier: true } when earlier is { } time =>
-            $"{Title(share)} are filled with {share.Rows} rows that other replicasets had at {RecoveryTarget.Format(time)}",
-        _ => $"{Title(share)} are filled with {share.Rows} rows",
+            $"{Title(share)} are filled with {share.Rows} rows that other replicasets had at {RecoveryTarget.Format(time)}{Unfit(share)}",
+        _ => $"{Title(share)} are filled with {share.Rows} rows{Unfit(share)}",
     };
 
     /// <summary>False when buckets stay closed. A table that the cluster refuses does not hold up the others.</summary>
@@ -103,7 +106,7 @@ internal sealed class SettleRun(
             try
             {
                 await FillAsync(share, share.Obstacle is null ? plan!.RowsOf(share) : []);
-                opened.Add($"{Title(share)}, {(share.Obstacle is null ? $"{share.Rows} rows" : "given up")}");
+                opened.Add($"{Title(share)}, {(share.Obstacle is null ? $"{share.Rows} rows{Unfit(share)}" : "given up")}");
             }
             catch (PeerException refused) when (refused.Failure == PeerFailure.Refused)
             {

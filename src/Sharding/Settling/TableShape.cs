@@ -13,6 +13,9 @@ namespace Picodata.Sharding;
 /// <param name="Truncations">How often the table was truncated. Some DDL does that too, and inserts the rows again.</param>
 public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> Computed, IReadOnlyList<int> Key, long Truncations)
 {
+    /// <summary>They make single rows unfit, not the whole table.</summary>
+    public required RowConstraints Constraints { get; init; }
+
     /// <summary>Null when the image has no such table.</summary>
     public static TableShape? Of(DatabaseImage image, uint spaceId)
     {
@@ -26,22 +29,35 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         key = space.Format.ElementAtOrDefault(key[0])?.Name == ColumnDef.RowIdName ? key[..1] : key;
         return new TableShape(
             [.. fields.Select(field => field.Type)], [.. Enumerable.Range(0, fields.Length).Where(at => fields[at].IsComputed)],
-            key, TruncationsOf(image, spaceId));
+            key, TruncationsOf(image, spaceId))
+        { Constraints = RowConstraints.Of(space) };
     }
 
     public static TableShape Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
-        return new TableShape(reader.ReadTexts(), reader.ReadNumbers(), reader.ReadNumbers(), reader.ReadInt64());
+        return new TableShape(reader.ReadTexts(), reader.ReadNumbers(), reader.ReadNumbers(), reader.ReadInt64())
+        {
+            Constraints = new RowConstraints(reader.ReadNumbers(), ReadKeys(ref reader)),
+        };
     }
 
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(4);
+        writer.WriteArrayHead(6);
         writer.WriteTexts(Types);
         writer.WriteNumbers(Computed);
         writer.WriteNumbers(Key);
         writer.WriteInt64(Truncations);
+        writer.WriteNumbers(Constraints.Required);
+        writer.WriteArrayHead(Constraints.Keys.Count);
+        foreach (UniqueFields key in Constraints.Keys)
+        {
+            writer.WriteArrayHead(3);
+            writer.WriteNumbers(key.Fields);
+            writer.WriteBoolean(key.NullsAreEqual);
+            writer.WriteBoolean(key.IsPartial);
+        }
     }
 
     /// <summary>What has happened to the table that makes rows of an earlier shape unfit; null when they fit.</summary>
@@ -49,8 +65,21 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         Truncations != earlier.Truncations ? "it was truncated, or a change of its definition wrote all rows again"
         : !Key.SequenceEqual(earlier.Key) ? "its primary key was changed"
         : Types.Zip(earlier.Types).Any(field => field.First.Length > 0 && field.First != field.Second) ? "the type of a column was changed"
-        : Computed.Any(field => field >= earlier.Types.Count) ? "a column with a default or a computed value was added"
+        : Computed.Any(field => field >= earlier.Types.Count)
+            ? "it got a column with NOT NULL, a default or a computed value, or an expression or partial index"
         : null;
+
+    private static UniqueFields[] ReadKeys(ref MsgPackReader reader)
+    {
+        var keys = new UniqueFields[reader.ReadArrayHead()];
+        for (int i = 0; i < keys.Length; i++)
+        {
+            reader.ReadArrayHead();
+            keys[i] = new UniqueFields(reader.ReadNumbers(), reader.ReadBoolean(), reader.ReadBoolean());
+        }
+
+        return keys;
+    }
 
     /// <summary>True for a field that holds an expression or the predicate of an index.</summary>
     private static bool IsKeyField(SpaceDef space, int field) =>

@@ -58,20 +58,6 @@ public sealed class ReplayedRows : IDisposable
     /// <summary>In the place of a snapshot: the rows that a new replicaset has at LSN 0.</summary>
     public void Bootstrap() => Recovery.Bootstrap.Load(engine, Guid.Empty, Guid.Empty);
 
-    /// <summary>True when a row has the types and the required fields of a space.</summary>
-    public bool Fits(uint spaceId, ReadOnlySpan<byte> tuple)
-    {
-        try
-        {
-            engine.Catalog.Find(spaceId)!.Format.Check(tuple);
-            return true;
-        }
-        catch (DbException)
-        {
-            return false;
-        }
-    }
-
     /// <summary>True when the space has a row with the primary key of this one.</summary>
     public bool HasKeyOf(uint spaceId, ReadOnlySpan<byte> tuple)
     {

@@ -81,6 +81,29 @@ public sealed class SettleTests : IDisposable
 
     [Fact]
     [Trait("speed", "slow")]
+    public async Task Rows_that_violate_a_later_constraint_are_left_out()
+    {
+        InstanceProcess third = (await StartAsync(3))[2];
+        await Home.ScalarAsync("""
+            CREATE TABLE t (id bigint, n int, v int, PRIMARY KEY (id, n)) DISTRIBUTED BY (id);
+            INSERT INTO t SELECT g, n, nullif(least(n, 2), 1) FROM generate_series(1, 100) g, generate_series(1, 3) n
+            """);
+        await SpreadAsync(3);
+        await Home.ScalarAsync("BACKUP");
+        await Home.ScalarAsync("DELETE FROM t WHERE n <> 2");
+        await Home.ScalarAsync("ALTER TABLE t ALTER v SET NOT NULL; CREATE UNIQUE INDEX ON t (id, v)");
+        int lost = (await KeysAsync(Lost)).Length;
+        Assert.Equal(0, await third.StopAsync());
+
+        string counts = $"{lost} rows; {2 * lost} more are LEFT OUT";
+        await SettleAsync(0, counts, Lost, "--path", cluster.Sub("backups"));
+        await SettleAsync(0, "DONE", Lost, "--path", cluster.Sub("backups"), "--execute");
+
+        Assert.Equal(["100|100"], await RowsAsync(Home, "SELECT count(*), count(DISTINCT id) FROM t"));
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
     public async Task Its_buckets_are_filled_from_backup_and_archive_and_the_others_keep_their_newest_rows()
     {
         InstanceProcess third = (await StartAsync(3))[2];

@@ -100,7 +100,10 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
     public async Task The_homes_backup_gives_rows_that_have_moved_or_were_altered_since()
     {
         await cluster.Home.ScalarAsync("CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_2");
+        await cluster.Home.ScalarAsync("CREATE SCHEMA e; ALTER SCHEMA e SET REPLICASET default_1");
+        await cluster.CopyAsync("i2", "i2-old");
         await cluster.Home.ScalarAsync("""
+            CREATE TABLE e.emptied AS SELECT id FROM acc;
             CREATE TABLE s.placed AS SELECT id FROM acc;
             CREATE TABLE keyless (k int NOT NULL) DISTRIBUTED BY (k); INSERT INTO keyless SELECT id FROM acc;
             CREATE TABLE later (k int) DISTRIBUTED BY (k); INSERT INTO later SELECT nullif(id, 100) FROM acc;
@@ -111,22 +114,28 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         await cluster.UntilPlacedAsync();
         await cluster.Home.ScalarAsync("BACKUP");
 
-        await cluster.Home.ScalarAsync("ALTER SCHEMA s SET REPLICASET default_1");
-        await cluster.Home.ScalarAsync("INSERT INTO keyless SELECT generate_series(1, 300)");
+        await cluster.Home.ScalarAsync("ALTER SCHEMA s SET REPLICASET default_1; ALTER SCHEMA e SET REPLICASET default_2");
+        await cluster.Home.ScalarAsync("UPDATE keyless SET k = k + 1000; INSERT INTO keyless SELECT generate_series(1, 300)");
         await cluster.Home.ScalarAsync("DELETE FROM later WHERE k IS NULL");
         await cluster.Home.ScalarAsync("ALTER TABLE later ALTER k SET NOT NULL");
         await cluster.Home.ScalarAsync("DELETE FROM twice WHERE n = 2; CREATE UNIQUE INDEX ON twice (k, v)");
         await cluster.UntilSpreadAsync("later");
         await cluster.UntilPlacedAsync();
+        await cluster.Home.ScalarAsync("DELETE FROM e.emptied");
         await cluster.Home.ScalarAsync("CREATE TABLE last (id int PRIMARY KEY)");
         cluster.Kill();
 
-        (InstanceProcess restored, string output) = await cluster.RestoreAsync(
-            "restored", 3, ["restore", "--path", cluster.Backups, "--with-directory", cluster.Processes["i2"].Directory, "--incomplete"]);
+        string[] restore = ["restore", "--path", cluster.Backups, "--incomplete", "--with-directory"];
+        string refused = await Peer.PicodataAsync(
+            1, [.. restore, cluster.Directory.Sub("i2-old"), "--instance-dir", cluster.Directory.Sub("refused")]);
+        Assert.Contains("but the backup or the archive has default_2 up to LSN", refused, StringComparison.Ordinal);
+        (InstanceProcess restored, string output) =
+            await cluster.RestoreAsync("restored", 3, [.. restore, cluster.Processes["i2"].Directory]);
 
         Assert.Contains("to 100 rows of s.placed that have moved to a replicaset without a directory", output, StringComparison.Ordinal);
         Assert.Contains("1 rows of later at default_1: they violate a NOT NULL", output, StringComparison.Ordinal);
         Assert.Equal(100L, await restored.ScalarAsync("SELECT count(*) FROM s.placed"));
+        Assert.Equal(0L, await restored.ScalarAsync("SELECT count(*) FROM e.emptied"));
         Assert.Equal(99L, await restored.ScalarAsync("SELECT count(*) FROM later"));
         Assert.Equal("100 100", await restored.ScalarAsync("SELECT count(*) || ' ' || count(DISTINCT k) FROM twice"));
         await restored.ScalarAsync("INSERT INTO keyless SELECT 777 FROM generate_series(1, 300)");

@@ -8,19 +8,20 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>Which changes of a table keep its earlier rows fit for the fill of a lost replicaset's buckets.</summary>
 public sealed class TableShapeTests
 {
+    private const string Added = "it got a column with NOT NULL, a default or a computed value, or an expression or partial index";
+
     [Theory]
     [InlineData("alter table t rename to u; alter table u rename column n to m", null)]
     [InlineData("alter table t add column x text", null)]
     [InlineData("alter table t drop column v", null)]
     [InlineData("alter table t alter column n set default 5", null)]
     [InlineData("create index on t (n)", null)]
-    [InlineData("create index on t (lower(v))", "a column with a default or a computed value was added")]
+    [InlineData("create index on t (lower(v))", Added)]
     [InlineData("truncate t", "it was truncated, or a change of its definition wrote all rows again")]
     [InlineData("alter table t alter column n type text", "the type of a column was changed")]
     [InlineData("alter table t alter column v type varchar(3)", "the type of a column was changed")]
-    [InlineData("alter table t add column x int default 5", "a column with a default or a computed value was added")]
-    [InlineData(
-        "alter table t add column x bigint generated always as (n + 1) stored", "a column with a default or a computed value was added")]
+    [InlineData("alter table t add column x int default 5", Added)]
+    [InlineData("alter table t add column x bigint generated always as (n + 1) stored", Added)]
     public async Task A_change_is_named_when_stored_rows_would_be_wrong(string change, string? expected)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
