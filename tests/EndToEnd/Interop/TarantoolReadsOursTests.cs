@@ -71,6 +71,21 @@ public sealed class TarantoolReadsOursTests : IDisposable
     }
 
     [Fact]
+    public async Task With_sequences_that_were_altered_and_dropped_in_the_log()
+    {
+        Peer.Require("tarantool");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await instance.ScalarAsync("CREATE SEQUENCE kept; CREATE SEQUENCE used; CREATE SEQUENCE unused; SELECT nextval('used')");
+        await instance.ScalarAsync("ALTER SEQUENCE kept INCREMENT 2; SELECT nextval('kept'); ALTER SEQUENCE kept RESTART 100");
+        await instance.ScalarAsync("DROP SEQUENCE used, unused");
+        instance.Kill();
+
+        await Tarantool.CopyAsync(instance.Directory, directory.Sub("copy"));
+        const string Read = "out(box.space._sequence:count(), box.space._sequence_data:select()[1][2])";
+        Assert.Equal(["1|98"], await Tarantool.RunAsync(directory.Sub("copy"), Read));
+    }
+
+    [Fact]
     public async Task After_pgbench_and_kill_9()
     {
         Peer.Require("tarantool");

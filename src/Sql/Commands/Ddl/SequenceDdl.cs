@@ -252,12 +252,12 @@ internal static partial class SequenceDdl
     /// <summary>Removes a sequence and what is kept of it.</summary>
     public static void Delete(DdlContext context, SequenceDef sequence)
     {
-        context.Writer.Delete(SystemSpaces.Sequence, RowBuilder.Key(sequence.SequenceId));
-
         // Others may draw until the commit. Their row has to go too, because the next sequence may get the same id.
+        // Tarantool accepts the log only if that row goes before the definition.
         SystemWriter.Check(
             context.Transaction.Overwrite(SystemSpaces.SequenceData, new RowBuilder(2).Number(sequence.SequenceId).Number(0).Row().Span));
         context.Writer.Delete(SystemSpaces.SequenceData, RowBuilder.Key(sequence.SequenceId));
+        context.Writer.Delete(SystemSpaces.Sequence, RowBuilder.Key(sequence.SequenceId));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.OwnerKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.CreatorKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(RestartKey(sequence)));
