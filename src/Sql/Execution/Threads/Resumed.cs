@@ -15,7 +15,8 @@ internal interface IStatementThreads
 /// </summary>
 internal readonly struct Resumed<T>(ValueTask<T> step, IStatementThreads threads) : ICriticalNotifyCompletion
 {
-    public bool IsCompleted => step.IsCompletedSuccessfully ? threads.ReachRows.IsCompleted : step.IsCompleted;
+    /// <summary>The step may end on another thread at any moment, so its outcome is read only after it has ended.</summary>
+    public bool IsCompleted => step.IsCompleted && (!step.IsCompletedSuccessfully || threads.ReachRows.IsCompleted);
 
     public Resumed<T> GetAwaiter() => this;
 
