@@ -1,5 +1,3 @@
-using Picodata.Sql.Commands;
-
 namespace Picodata.Server;
 
 /// <summary>
@@ -22,7 +20,7 @@ internal static class SequenceAdvance
     /// <summary>Returns the names of the sequences that were moved, except the hidden ones of row ids.</summary>
     public static async Task<IReadOnlyList<string>> RunAsync(LocalSql sql, CancellationToken cancel)
     {
-        RowIdSequences.AdvanceAll(sql.Engine, cancel);
+        sql.Engine.AdvanceRowIds(cancel);
         var moved = new List<string>();
         foreach (string?[] database in (await sql.Session.QueryAsync("SELECT datname FROM pg_database WHERE datallowconn", cancel))[0].Rows)
         {

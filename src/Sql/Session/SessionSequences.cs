@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -102,11 +103,6 @@ internal sealed class SessionSequences(
     {
         evaluation.RequireHome();
         SequenceDef sequence = Find(sequenceOid, AccessCommand.SetValue);
-        if (transaction.Storage!.KeepsView)
-        {
-            OutdatedRules.RefuseFormerOwners(engine, transaction.Catalog);
-        }
-
         if (value < sequence.Minimum || value > sequence.Maximum)
         {
             throw new DbException(SqlStates.NumericValueOutOfRange, $"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Minimum}..{sequence.Maximum})");
@@ -191,6 +187,11 @@ internal sealed class SessionSequences(
         // asked for each row of a long INSERT
         if (!allowed.Contains((command, oid)))
         {
+            if (transaction.Storage is { KeepsView: true })
+            {
+                OutdatedRules.RefuseFormerRights(engine, transaction.Catalog);
+            }
+
             new AccessGate(users, actor).Require(command, sequence);
             allowed.Add((command, oid));
         }

@@ -79,6 +79,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
+    /// <inheritdoc cref="RowIdSequences.AdvanceAll"/>
+    public void AdvanceRowIds(CancellationToken cancel) => RowIdSequences.AdvanceAll(this, cancel);
+
     /// <summary>True when a database or schema is placed at a replicaset.</summary>
     public bool HasPlacements => State.Catalog.Namespaces is var all && all.Schemas.Any(schema => all.ReplicasetOf(schema) is not null);
 

@@ -107,7 +107,7 @@ internal sealed class DdlRunner(
         DdlContext context = MakeContext(current, statement);
         if (current.KeepsView)
         {
-            OutdatedRules.RefuseFormerOwners(instance, context.State);
+            OutdatedRules.RefuseFormerRights(instance, context.State);
         }
 
         int written = current.WriteCount;

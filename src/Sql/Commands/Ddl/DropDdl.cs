@@ -267,6 +267,12 @@ internal static class DropDdl
 
             context.NeedRows(table, dropsRows: true);
             context.Writer.Truncate(table.SpaceId);
+            if (context.Transaction.KeepsView)
+            {
+                // It may have got a trigger or a policy.
+                OutdatedRules.RefuseChanged(context.Locks.Writers, context.State, [table.Oid]);
+            }
+
             if (table.PartitionLink is not null && !PartitionDdl.IsBelowOneOf(context, table, tables))
             {
                 RowsInRoot.Delete(context, PartitionDdl.Now(context, table));

@@ -6,13 +6,13 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql.Commands;
 
 /// <summary>Keeps the hidden sequences of tables without a primary key ahead of the row ids that are stored.</summary>
-public static class RowIdSequences
+internal static class RowIdSequences
 {
-    /// <summary>Moves each such sequence past its table's row ids. All rows must be in this engine, and nobody else may use it.</summary>
-    public static void AdvanceAll(SqlEngine engine, CancellationToken cancel)
+    /// <summary>Moves each such sequence past its table's row ids. The instance must have all rows, and no clients.</summary>
+    public static void AdvanceAll(IInstance instance, CancellationToken cancel)
     {
-        CatalogSnapshot catalog = engine.State.Catalog;
-        using Transaction transaction = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        CatalogSnapshot catalog = instance.State.Catalog;
+        using Transaction transaction = instance.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         transaction.BeginStatement();
         foreach (SequenceDef sequence in catalog.AllRelations.OfType<SequenceDef>().Where(sequence => sequence.IsRowId))
         {
@@ -26,7 +26,7 @@ public static class RowIdSequences
     }
 
     /// <summary>Makes a table's sequence give only new row ids. Call it before the index stops refusing repeated ones.</summary>
-    internal static void StopRepeating(DdlContext context, TableDef table)
+    public static void StopRepeating(DdlContext context, TableDef table)
     {
         context.NeedRows(table);
         context.ReadRows(table);

@@ -26,18 +26,27 @@ public sealed class OutdatedRuleTests
         create policy p on guarded using (may());
         create view narrow as select * from plain;
         create function as_admin() returns void language sql security definer as 'insert into plain values (7)';
+        create view outer_view as select * from narrow;
+        create table listed (id int primary key);
+        alter table listed enable row level security;
+        create policy p on listed using (id in (select id from outer_view));
+        create function share() returns void language plpgsql security definer as 'begin grant all on plain to public; end';
         create schema s;
+        create schema own;
+        create table own.t (id int primary key);
         create table s.t (id int primary key);
         create table given (id int primary key);
         create sequence numbers;
         create user u password 'Secret-word-1';
         alter table given owner to u;
         alter sequence numbers owner to u;
+        alter schema own owner to u;
         grant usage on schema s to u;
-        grant all on plain, t, deep, moods, stamped, guarded, narrow, s.t to u
+        grant all on plain, t, deep, moods, stamped, guarded, narrow, outer_view, listed, s.t, own.t to u
         """;
 
     private const string Narrow = "alter domain d add check (value < 100)";
+    private const string Hide = "create or replace view narrow as select * from plain where id < 0";
     private const string Forbid = "create or replace function yes() returns bool language plpgsql as 'begin return false; end'";
 
     [Theory]
@@ -51,7 +60,14 @@ public sealed class OutdatedRuleTests
     [InlineData(Forbid, "select * from guarded")]
     [InlineData("alter policy p on guarded using (false)", "select * from guarded")]
     [InlineData("alter table plain enable row level security", "select * from plain")]
-    [InlineData("create or replace view narrow as select * from plain where id < 0", "update narrow set id = 1")]
+    [InlineData(Hide, "update narrow set id = 1")]
+    [InlineData(Hide, "update outer_view set id = 1")]
+    [InlineData(Hide, "update listed set id = 1")]
+    [InlineData("alter function share security invoker", "select share()")]
+    [InlineData("create trigger late before truncate on plain execute function stamp()", "truncate plain")]
+    [InlineData("alter schema own owner to admin", "update own.t set id = 1")]
+    [InlineData("alter table given owner to admin", "select * from given for update")]
+    [InlineData("alter sequence numbers owner to admin", "select nextval('numbers')")]
     [InlineData("alter function as_admin security invoker", "select as_admin()")]
     [InlineData("alter table given owner to admin", "grant all on given to public")]
     [InlineData("alter table given owner to admin", "truncate given")]
@@ -68,6 +84,7 @@ public sealed class OutdatedRuleTests
     [InlineData(Narrow, "select * from t")]
     [InlineData("alter table t add check (v > 0); truncate moods", "insert into plain values (1); truncate given")]
     [InlineData(Forbid, "select may() from plain")]
+    [InlineData("drop view narrow cascade", "insert into plain values (1); select * from guarded")]
     [InlineData("create function other() returns int language sql as 'select 1'", "insert into stamped values (1); select * from guarded")]
     public async Task An_old_snapshot_goes_on_if_its_rules_stand(string change, string statement)
     {

@@ -1,8 +1,7 @@
 using Picodata.Core;
-using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
 
-namespace Picodata.Sql;
+namespace Picodata.Sql.Commands;
 
 /// <summary>
 /// A transaction with a fixed snapshot may keep the catalog of that snapshot. It can read by old definitions, but it must not change
@@ -19,37 +18,45 @@ internal static class OutdatedRules
             return;
         }
 
-        // Any view, type or function may matter: a function's statements and its caller's are planned apart.
-        CatalogSnapshot catalog = plan.Catalog.Catalog;
-        Owned[] ruled =
-        [
-            .. plan.Bound.AllAccesses.Where(access => access.Writes || HasPolicies(access.Relation, newest))
-                .Select(access => Of(access.Relation)),
-        ];
-        if (ruled.Length > 0)
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.AllAccesses;
+        bool isRuled = plan.Guarded is not null || accesses.Any(access => access.Writes || access.Locks);
+        RefuseChanged(
+            instance.CatalogWriters, plan.Catalog,
+            accesses.Where(access => access.Writes || HasPolicies(access.Relation, newest) || (isRuled && access.Relation is ViewDef))
+                .Select(access => access.Relation.Oid));
+        if (isRuled)
         {
-            IEnumerable<Owned> shared = catalog.AllRelations.OfType<ViewDef>().Select(Of).Concat(CodeIn(catalog))
-                .Where(one => catalog.Namespaces.FindSchema(one.Schema) is not { IsTemporary: true });
-            RequireUnchanged(instance, plan.Catalog, ruled.Concat(shared));
+            // Any type or function may matter: a function's statements and its caller's are planned apart.
+            CatalogSnapshot catalog = plan.Catalog.Catalog;
+            IEnumerable<Owned> shared =
+                CodeIn(catalog).Where(one => catalog.Namespaces.FindSchema(one.Schema) is not { IsTemporary: true });
+            RefuseChanged(instance.CatalogWriters, plan.Catalog, shared.Select(one => one.Oid));
+            RefuseFormerRights(instance, plan.Catalog);
         }
 
         plan.Bound.RulesHoldAt = newest.Lsn;
     }
 
-    /// <summary>Throws 40001 if another transaction has given any object to another owner since a catalog.</summary>
-    public static void RefuseFormerOwners(IInstance instance, CatalogState state)
+    /// <summary>Throws 40001 if, since a catalog, any object has got another owner, or a SECURITY DEFINER function has changed.</summary>
+    public static void RefuseFormerRights(IInstance instance, CatalogState state)
     {
         CatalogState newest = instance.State;
         if (state.Lsn < newest.Lsn)
         {
             ILookup<uint, uint> owners = AllIn(newest.Catalog).ToLookup(one => one.Oid, one => one.Owner);
-            RequireUnchanged(instance, state, AllIn(state.Catalog).Where(one => owners[one.Oid].Any(owner => owner != one.Owner)));
+            uint[] lending =
+            [
+                .. AllIn(state.Catalog).Where(one => owners[one.Oid].Any(owner => owner != one.Owner)).Select(one => one.Oid),
+                .. state.Catalog.StoredRoutines.Functions.Where(function => function.IsSecurityDefiner).Select(function => function.Oid),
+            ];
+            RefuseChanged(instance.CatalogWriters, state, lending);
         }
     }
 
-    private static void RequireUnchanged(IInstance instance, CatalogState state, IEnumerable<Owned> objects)
+    /// <summary>Throws 40001 if another transaction has changed one of some objects since a catalog.</summary>
+    public static void RefuseChanged(CatalogWriters writers, CatalogState state, IEnumerable<uint> oids)
     {
-        if (objects.Any(one => instance.CatalogWriters.LastChangeOf(one.Oid) > state.Lsn))
+        if (oids.Any(oid => writers.LastChangeOf(oid) > state.Lsn))
         {
             throw new DbException(
                 SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of a definition",
@@ -60,8 +67,6 @@ internal static class OutdatedRules
     private static bool HasPolicies(Relation relation, CatalogState newest) =>
         relation is TableDef table && (table.RowSecurity.IsEnabled || newest.ExtrasOf(table.SpaceId).Security.IsEnabled);
 
-    private static Owned Of(Relation relation) => new(relation.Oid, relation.Owner, relation.SchemaOid);
-
     private static IEnumerable<Owned> CodeIn(CatalogSnapshot catalog) =>
     [
         .. catalog.Types.All.Select(type => new Owned(type.Type.Oid, type.Row.Owner, type.Row.SchemaOid)),
@@ -71,7 +76,8 @@ internal static class OutdatedRules
 
     private static IEnumerable<Owned> AllIn(CatalogSnapshot catalog) =>
     [
-        .. catalog.AllRelations.Select(Of), .. CodeIn(catalog),
+        .. catalog.AllRelations.Select(relation => new Owned(relation.Oid, relation.Owner)),
+        .. CodeIn(catalog),
         .. catalog.Namespaces.Schemas.Select(schema => new Owned(schema.Oid, schema.Owner)),
         .. catalog.Namespaces.Databases.Select(database => new Owned(database.Oid, database.Owner)),
     ];
