@@ -92,7 +92,19 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
     public async Task<string> RunAsync(string sql)
     {
         rows.Clear();
-        await session.SimpleQueryAsync(sql, this, CancellationToken.None);
+        try
+        {
+            await session.SimpleQueryAsync(sql, this, CancellationToken.None);
+        }
+        finally
+        {
+            // The test's next statement could stay on a thread for blocking statements, and wait there for a lock that the test holds.
+            if (Thread.CurrentThread.Name == "statement")
+            {
+                await PoolThread.Anew;
+            }
+        }
+
         return rows.ToString();
     }
 
