@@ -13,8 +13,8 @@ internal sealed class SalvageRules : ISalvageRules
         TableShape.Of(newest, spaceId) is { } shape ? shape.ChangeSince(TableShape.Of(stored, spaceId)!) : "it was dropped";
 
     public int? RowIdFieldOf(SpaceDef table) =>
-        table.Primary is { Parts: [{ Field: var first }, _, ..] } && table.Format.ElementAtOrDefault(first) is
-            { Name: ColumnDef.RowIdName, Type: FieldType.Unsigned }
+        table.Primary is { Parts: [{ Field: var first }, _, ..] }
+            && table.Format.ElementAtOrDefault(first) is { Name: ColumnDef.RowIdName, Type: FieldType.Unsigned }
             ? first
             : null;
 
