@@ -38,7 +38,7 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         reader.ReadArrayHead();
         return new TableShape(reader.ReadTexts(), reader.ReadNumbers(), reader.ReadNumbers(), reader.ReadInt64())
         {
-            Constraints = new RowConstraints(reader.ReadNumbers(), ReadKeys(ref reader)),
+            Constraints = new RowConstraints(reader.ReadNumbers(), reader.ReadList(ReadKey)),
         };
     }
 
@@ -50,14 +50,13 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         writer.WriteNumbers(Key);
         writer.WriteInt64(Truncations);
         writer.WriteNumbers(Constraints.Required);
-        writer.WriteArrayHead(Constraints.Keys.Count);
-        foreach (UniqueFields key in Constraints.Keys)
+        writer.WriteList(Constraints.Keys, key =>
         {
             writer.WriteArrayHead(3);
             writer.WriteNumbers(key.Fields);
             writer.WriteBoolean(key.NullsAreEqual);
             writer.WriteBoolean(key.IsPartial);
-        }
+        });
     }
 
     /// <summary>What has happened to the table that makes rows of an earlier shape unfit; null when they fit.</summary>
@@ -69,16 +68,10 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
             ? "it got a column with NOT NULL, a default or a computed value, or an expression or partial index"
         : null;
 
-    private static UniqueFields[] ReadKeys(ref MsgPackReader reader)
+    private static UniqueFields ReadKey(ref MsgPackReader reader)
     {
-        var keys = new UniqueFields[reader.ReadArrayHead()];
-        for (int i = 0; i < keys.Length; i++)
-        {
-            reader.ReadArrayHead();
-            keys[i] = new UniqueFields(reader.ReadNumbers(), reader.ReadBoolean(), reader.ReadBoolean());
-        }
-
-        return keys;
+        reader.ReadArrayHead();
+        return new UniqueFields(reader.ReadNumbers(), reader.ReadBoolean(), reader.ReadBoolean());
     }
 
     /// <summary>True for a field that holds an expression or the predicate of an index.</summary>
