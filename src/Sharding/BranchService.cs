@@ -51,6 +51,9 @@ public sealed class BranchService : IAsyncDisposable
     /// <inheritdoc cref="Database.Activity"/>
     public long Activity => reign.Database.Activity;
 
+    /// <summary>True while a cut holds the commits here.</summary>
+    public bool IsHeld => reign.Commits.IsHeld;
+
     /// <summary>Serves one stream until it ends.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {

@@ -16,6 +16,8 @@ internal sealed class CommitTurn(TimeProvider time)
     /// <summary>Direct commits are applied under this lock, and so is every change of what allows them.</summary>
     public Lock Turn { get; } = new();
 
+    public bool IsHeld => Volatile.Read(ref hold) is not null;
+
     public Hold Begin(TimeSpan length)
     {
         lock (Turn)

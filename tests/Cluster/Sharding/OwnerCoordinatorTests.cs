@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Peers;
 using Picodata.Sharding;
@@ -182,14 +183,18 @@ public sealed class OwnerCoordinatorTests
         List<long> found = [];
         await Poll.UntilAsync(() => bank.Places["east"].Direct.TryCoordinateAsync(Read(found, East[0], West[0])), pauseMs: 1);
         int holds = 0;
-        var eastIsAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        OwnerOf(bank, "east").BeforeDefinitions = () => Task.FromResult(eastIsAsked.TrySetResult());
+
+        // HOLD reaches "east" late, so that an insert which does not wait for it would come first.
+        TestOwner east = OwnerOf(bank, "east");
+        east.Lag = TimeSpan.FromMilliseconds(30);
         west.BeforeDefinitions = async () =>
         {
             // The reader's own branch asks too, so a second hold makes three.
             if (Interlocked.Increment(ref holds) == 1)
             {
-                await eastIsAsked.Task;
+                // If this process stalls past the hold, the cut leaves "west" out, and is not lent either.
+                var waited = Stopwatch.StartNew();
+                await Poll.UntilAsync(() => Task.FromResult(east.IsHeld || waited.Elapsed.TotalSeconds > 2), pauseMs: 1);
                 await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, East[1], InsertHere(East[1])), pauseMs: 1);
             }
         };

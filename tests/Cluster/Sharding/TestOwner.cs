@@ -54,6 +54,8 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     /// <summary>Answers the questions of parts when there is no <see cref="HomeWay"/>.</summary>
     public Func<ReadOnlyMemory<byte>, ValueTask<ReadOnlyMemory<byte>>> AskHome { get; set; } = _ => throw new PeerException(PeerFailure.Unreachable, "there is no home");
 
+    public bool IsHeld => service!.IsHeld;
+
     /// <summary>Streams that were asked for.</summary>
     public int Streams { get; private set; }
 
