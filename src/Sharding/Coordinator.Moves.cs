@@ -111,7 +111,7 @@ public sealed partial class Coordinator
     /// </summary>
     public async ValueTask<IDisposable?> HoldTablesAsync(CancellationToken cancel)
     {
-        Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        Transaction home = Database.BeginInBackground();
         try
         {
             home.BeginStatement();
@@ -157,7 +157,7 @@ public sealed partial class Coordinator
         Volatile.Write(ref keys, found); // from here on writes are noted
         try
         {
-            using (Transaction writers = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+            using (Transaction writers = Database.BeginInBackground())
             {
                 await moving.LockAsync(writers, table.SpaceId, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
 
@@ -195,17 +195,18 @@ public sealed partial class Coordinator
         cancel);
 
     /// <summary>Runs one transaction that changes a table's map.</summary>
-    /// <param name="needsView">False: only the owners that the change writes to have to be there.</param>
+    /// <param name="isSettling">It may take long, and only the owners that it writes to have to be there.</param>
     internal async Task<long> ChangeAsync(
-        SpreadTable table, TableLockMode mode, Func<RowMoves, Task<long>> change, CancellationToken cancel, bool needsView = true)
+        SpreadTable table, TableLockMode mode, Func<RowMoves, Task<long>> change, CancellationToken cancel, bool isSettling = false)
     {
-        using Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        using Transaction home =
+            isSettling ? Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false) : Database.BeginInBackground();
         using var move = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted) { ChangesMap = true };
         home.BeginStatement();
         await moving.LockAsync(home, table.SpaceId, mode, cancel).ConfigureAwait(false);
         if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
             throw new DbException(SqlStates.LockNotAvailable, "the table was changed concurrently", hint: "its rows may now have to stay on one replicaset");
-        await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
+        await move.BeginStatementAsync([new ShardAccess(table, default, !isSettling)], readsHome: true, cancel).ConfigureAwait(false);
         long moved = await change(move.Moves).ConfigureAwait(false);
         home.EndStatement();
         uint changed = table.SpaceId;

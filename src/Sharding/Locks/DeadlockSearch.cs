@@ -63,10 +63,11 @@ internal sealed class DeadlockSearch(LockHolders holders)
         }
     }
 
+    /// <summary>The rebalancer's wait for a table is left out, because it ends by itself.</summary>
     private IEnumerable<Wait> WaitsOf(Transaction waiter)
     {
         OwnerWait? atOwner = holders.WaitOf(waiter);
-        return waiter.Blockers().Select(blocker => new Wait(waiter, blocker, AtOwner: null))
+        return (waiter.IsInBackground() ? [] : waiter.Blockers()).Select(blocker => new Wait(waiter, blocker, AtOwner: null))
             .Concat(holders.Of(atOwner?.ConfirmedHolders ?? []).Select(blocker => new Wait(waiter, blocker, atOwner)));
     }
 

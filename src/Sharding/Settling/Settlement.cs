@@ -92,7 +92,7 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
         SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, IReadOnlyList<ReadOnlyMemory<byte>> pages,
         CancellationToken cancel) =>
         coordinator.ChangeAsync(
-            table, TableLockMode.ShareWrite, fill => fill.FillAsync(table, lost, targets, pages), cancel, needsView: false);
+            table, TableLockMode.ShareWrite, fill => fill.FillAsync(table, lost, targets, pages), cancel, isSettling: true);
 
     private async Task<(List<OwnerDoubts> Heard, List<DbException> Silent)> AskAsync(string lost, string expelled, CancellationToken cancel)
     {

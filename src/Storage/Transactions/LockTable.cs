@@ -9,7 +9,7 @@ namespace Picodata.Storage;
 ///
 /// L1 The modes in which a row lock is held go together; who waits is served in order of arrival as soon as its mode does, and gets the lock handed over: when its task completes it
 ///    holds it. L2 A transaction waits for at most one lock at a time. L3 The waiter whose request would close a circle gets 40P01
-///    at once and does not wait; so there is never a circle among waiters.
+///    at once and does not wait; so each circle among waiters has one that gives up by itself (<see cref="BackgroundLocking"/>).
 /// L4 A transaction holds each mode of a lock once, however often it is granted or given. Its end takes that one off.
 /// L5 A transaction with many row locks takes further ones privately (<see cref="HeldRows"/>). Such a lock has one holder and no entry
 ///    here. It gets its entry when another transaction asks for it.
@@ -258,6 +258,7 @@ internal sealed class LockTable
         }
 
         transaction.HeldTables.Clear();
+        transaction.BackgroundEnd?.TrySetResult();
         if (transaction.HolderIndex >= 0)
         {
             Transaction last = holders[^1];
@@ -503,7 +504,7 @@ internal sealed class LockTable
         pending.Push(start);
         while (pending.TryPop(out Transaction? transaction))
         {
-            if (transaction.Waiting is not { } wait)
+            if (transaction.Waiting is not { } wait || transaction.IsInBackground())
             {
                 continue;
             }

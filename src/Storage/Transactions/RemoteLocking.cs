@@ -24,18 +24,20 @@ public static class RemoteLocking
     }
 
     /// <summary>
-    /// For a wait that must not be one for another transaction. Returns what to await before the next try, or null when a transaction is
-    /// in the way.
+    /// For a wait for a table that must not be one for a client's transaction. Returns what to await before the next try: the claim, or
+    /// the end of background work. Null when a client's transaction is in the way.
     /// </summary>
-    public static Task? ClaimBehind(this Transaction transaction, Task wait)
+    public static Task? WaitForServerAlone(this Transaction transaction, Task wait)
     {
         LockTable locks = transaction.Engine.Locks;
         lock (transaction.Engine.Gate)
         {
-            return wait.IsCompletedSuccessfully ? wait
-                : transaction.Waiting is { Space: { } space } queued && !locks.BlockersOf(queued).Any()
-                    ? locks.Claims?.ServedAfter(space, queued.Mode)
-                    : null;
+            if (wait.IsCompletedSuccessfully || transaction.Waiting is not { Space: { } space } queued)
+            {
+                return wait.IsCompletedSuccessfully ? wait : null;
+            }
+
+            return locks.BlockersOf(queued).Any() ? BackgroundLocking.EndOfBlocker(queued) : locks.Claims?.ServedAfter(space, queued.Mode);
         }
     }
 

@@ -28,6 +28,9 @@ public sealed unsafe partial class Transaction
     /// <summary>Its coordinator holds its table locks too, so the home's claims neither stop it nor wait for it.</summary>
     internal bool IsBranch { get; set; }
 
+    /// <summary>Completes when the locks are freed. Null except for <see cref="BackgroundLocking"/>.</summary>
+    internal TaskCompletionSource? BackgroundEnd { get; set; }
+
     public RowLockUse RowLockUse { get; set; }
 
     /// <summary>The number by which a coordinator knows this holder of locks; 0 for none. A direct transaction has a negative one.</summary>

@@ -28,10 +28,7 @@ public sealed class ParallelDumpTests : IDisposable
         await door.ScalarAsync("SELECT count(lo_from_bytea(0, repeat(md5(g::text), 900)::bytea)) FROM generate_series(1, 8) g");
         object? before = await door.ScalarAsync(State);
 
-        // A worker's LOCK ... NOWAIT fails while the rebalancer waits to give a table its first map.
         await using NpgsqlConnection exporter = await door.OpenAsync();
-        await cluster.UntilAsync("both tables are spread", async () =>
-            await ClusterProcesses.HasMovedAsync(exporter, "account") && await ClusterProcesses.HasMovedAsync(exporter, "entry"));
         await using var export = new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT pg_export_snapshot()", exporter);
         object? snapshot = await export.ExecuteScalarAsync();
         await door.ScalarAsync("UPDATE account SET balance = 2; DELETE FROM entry WHERE id > 100");

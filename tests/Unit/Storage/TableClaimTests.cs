@@ -40,7 +40,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
         using Transaction locker = Begin();
         TransactionMark before = locker.Mark();
         Task wait = locker.LockTable(Table, mode).Wait!;
-        Task served = locker.ClaimBehind(wait)!;
+        Task served = locker.WaitForServerAlone(wait)!;
         Assert.False(wait.IsCompleted || served.IsCompleted);
 
         Assert.Single(claims).Confirm();
@@ -82,7 +82,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
     {
         using Transaction reader = Begin(), first = Begin(), second = Begin();
         Assert.Null(reader.LockTable(Table, TableLockMode.Shared).Wait);
-        Assert.Null(first.ClaimBehind(first.LockTable(Table, TableLockMode.Exclusive).Wait!));
+        Assert.Null(first.WaitForServerAlone(first.LockTable(Table, TableLockMode.Exclusive).Wait!));
         Assert.NotNull(second.LockTable(Table, TableLockMode.Exclusive).Wait);
 
         first.StopWaiting();

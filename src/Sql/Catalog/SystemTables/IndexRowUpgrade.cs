@@ -24,7 +24,7 @@ internal static class IndexRowUpgrade
                 if (transaction.LockTable(index.SpaceId, TableLockMode.Exclusive).Wait is { } wait)
                 {
                     // For a spread table the leases of the reign before must run out, which takes about three seconds once.
-                    await (transaction.ClaimBehind(wait) ?? Task.CompletedTask).WaitAsync(cancel).ConfigureAwait(false);
+                    await (transaction.WaitForServerAlone(wait) ?? Task.CompletedTask).WaitAsync(cancel).ConfigureAwait(false);
                 }
 
                 transaction.BeginStatement();

@@ -24,8 +24,8 @@ internal sealed class LockCommand(
         {
             while (TryLock(name, statement.Mode) is { } wait)
             {
-                // NOWAIT waits for the other replicasets to confirm the lock, but for no transaction.
-                await runner.WaitLockAsync(!statement.NoWait ? wait : transaction.Ensure().ClaimBehind(wait)
+                // NOWAIT waits for the other replicasets to confirm the lock, and for the rebalancer, but for no client.
+                await runner.WaitLockAsync(!statement.NoWait ? wait : transaction.Ensure().WaitForServerAlone(wait)
                     ?? throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{name.Name}\""));
             }
         }
