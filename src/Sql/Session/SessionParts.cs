@@ -169,7 +169,7 @@ internal sealed class SessionParts
                 Rights, Limits, Spread, Plans, Runner, explainer),
             Calls = new ProcedureCalls(core.Transaction, core.Settings, core.Evaluation, core.Frame, Rights, Spread, Plans, Runner),
             Cursors = new CursorCommands(core.Transaction, core.Evaluation, core.Frame, Plans, Runner, Portals),
-            Locks = new LockCommand(core.Transaction, core.Evaluation, core.Frame, Rights, Runner, NamedLocks),
+            Locks = new LockCommand(core.Engine, core.Transaction, core.Evaluation, core.Frame, Rights, Runner, NamedLocks),
             Discard = new DiscardCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals,
                 core.Statements, Ddl, channels, core.Carried),
             Channels = channels,

@@ -8,8 +8,8 @@ namespace Picodata.Sql;
 
 /// <summary>Runs LOCK TABLE.</summary>
 internal sealed class LockCommand(
-    SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, StatementRights rights, StatementRunner runner,
-    NamedLocks namedLocks)
+    IInstance instance, SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, StatementRights rights,
+    StatementRunner runner, NamedLocks namedLocks)
 {
     /// <summary>Takes no snapshot, so the next query sees everything that was committed before the lock was granted.</summary>
     public async ValueTask<string> RunAsync(LockTableStatement statement)
@@ -36,6 +36,11 @@ internal sealed class LockCommand(
     /// <summary>Null when the relation is locked; else what to wait for before the next try.</summary>
     private Task? TryLock(ObjectName name, string mode)
     {
+        if (mode != "access share" && transaction.Storage is { KeepsView: true })
+        {
+            OutdatedRules.RefuseFormerRights(instance, transaction.Catalog);
+        }
+
         foreach (RelationAccess access in RelationsToLock(name))
         {
             AccessGate gate = rights.GateOf(access);

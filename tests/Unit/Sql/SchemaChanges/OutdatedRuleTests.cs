@@ -71,6 +71,7 @@ public sealed class OutdatedRuleTests
     [InlineData("alter function as_admin security invoker", "select as_admin()")]
     [InlineData("alter table given owner to admin", "grant all on given to public")]
     [InlineData("alter table given owner to admin", "truncate given")]
+    [InlineData("alter table given owner to admin", "lock given")]
     [InlineData("alter sequence numbers owner to admin", "select setval('numbers', 5)")]
     public async Task An_old_snapshot_is_refused(string change, string statement)
     {
@@ -82,6 +83,7 @@ public sealed class OutdatedRuleTests
 
     [Theory]
     [InlineData(Narrow, "select * from t")]
+    [InlineData("alter sequence numbers owner to admin", "lock given in access share mode")]
     [InlineData("alter table t add check (v > 0); truncate moods", "insert into plain values (1); truncate given")]
     [InlineData(Forbid, "select may() from plain")]
     [InlineData("drop view narrow cascade", "insert into plain values (1); select * from guarded")]
