@@ -220,7 +220,7 @@ public sealed class Salvage : IDisposable
         }
 
         SpaceDef newest = catalog.Schema.Space(id)!;
-        var sieve = new RowSieve(RowConstraints.Of(newest).AddedSince(fitting.Select(one => one.Stored)));
+        var sieve = new RowSieve(newest, fitting.ConvertAll(one => one.Stored));
         var table = new SalvagedTable(id, map, current, sieve, Rows, cancel) { Known = known, RowIdField = rules.RowIdFieldOf(newest) };
         foreach ((TableSource source, SpaceDef stored) in fitting)
         {

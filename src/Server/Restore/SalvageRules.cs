@@ -12,11 +12,7 @@ internal sealed class SalvageRules : ISalvageRules
     public string? ObstacleOf(DatabaseImage stored, DatabaseImage newest, uint spaceId) =>
         TableShape.Of(newest, spaceId) is { } shape ? shape.ChangeSince(TableShape.Of(stored, spaceId)!) : "it was dropped";
 
-    public int? RowIdFieldOf(SpaceDef table) =>
-        table.Primary is { Parts: [{ Field: var first }, _, ..] }
-            && table.Format.ElementAtOrDefault(first) is { Name: ColumnDef.RowIdName, Type: FieldType.Unsigned }
-            ? first
-            : null;
+    public int? RowIdFieldOf(SpaceDef table) => table.Primary?.Parts.Count > 1 ? TableShape.RowIdFieldOf(table) : null;
 
     public IReadOnlyDictionary<uint, TableBuckets> BucketsOf(ReplayedRows rows)
     {

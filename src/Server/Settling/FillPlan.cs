@@ -66,8 +66,11 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         cluster?.Dispose();
     }
 
+    /// <summary>Rows that do not fit the table at all cannot be compared by its keys, so they all pass.</summary>
     private static RowSieve SieveOf(DatabaseImage image, LostTable table) =>
-        new(table.Shape.Constraints.AddedSince(image.Schema.Space(table.SpaceId)!));
+        TableShape.Of(image, table.SpaceId) is { } earlier && table.Shape.ChangeSince(earlier) is null
+            ? new RowSieve(table.Shape.Space, earlier.Space)
+            : new RowSieve(table.Shape.Space);
 
     private static Found Count(DatabaseImage image, LostTable table)
     {

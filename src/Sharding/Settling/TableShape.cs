@@ -7,72 +7,51 @@ namespace Picodata.Sharding;
 /// <summary>
 /// What decides whether stored rows of an earlier time are still rows of a table. Names of the table and its columns do not.
 /// </summary>
-/// <param name="Types">For each field, how its values are stored; empty for a dropped column, whose values are never read.</param>
-/// <param name="Computed">The fields that would have got a value in each row when they were added.</param>
-/// <param name="Key">The fields of the primary key. A row id stands alone: it tells rows apart, whatever follows it.</param>
 /// <param name="Truncations">How often the table was truncated. Some DDL does that too, and inserts the rows again.</param>
-public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> Computed, IReadOnlyList<int> Key, long Truncations)
+public sealed record TableShape(SpaceDef Space, long Truncations)
 {
-    /// <summary>They make single rows unfit, not the whole table.</summary>
-    public required RowConstraints Constraints { get; init; }
+    /// <summary>The fields of the primary key. A row id stands alone: it tells rows apart, whatever follows it.</summary>
+    public IEnumerable<int> Key => RowIdFieldOf(Space) is { } rowId ? [rowId] : Space.Primary!.Parts.Select(part => part.Field);
+
+    /// <summary>
+    /// For each field: how its values are stored, and whether each row would have got a value when it was added. The type of a dropped
+    /// column is empty, because its values are never read.
+    /// </summary>
+    private IEnumerable<(string Type, bool IsComputed)> Fields => Space.Format.Select((one, at) => Describe(one, IsKeyField(Space, at)));
 
     /// <summary>Null when the image has no such table.</summary>
-    public static TableShape? Of(DatabaseImage image, uint spaceId)
-    {
-        if (image.Schema.Space(spaceId) is not { Primary: { } primary } space)
-        {
-            return null;
-        }
+    public static TableShape? Of(DatabaseImage image, uint spaceId) =>
+        image.Schema.Space(spaceId) is { Primary: not null } space ? new TableShape(space, TruncationsOf(image, spaceId)) : null;
 
-        (string Type, bool IsComputed)[] fields = [.. space.Format.Select((field, place) => Describe(field, IsKeyField(space, place)))];
-        int[] key = [.. primary.Parts.Select(part => part.Field)];
-        key = space.Format.ElementAtOrDefault(key[0])?.Name == ColumnDef.RowIdName ? key[..1] : key;
-        return new TableShape(
-            [.. fields.Select(field => field.Type)], [.. Enumerable.Range(0, fields.Length).Where(at => fields[at].IsComputed)],
-            key, TruncationsOf(image, spaceId))
-        { Constraints = RowConstraints.Of(space) };
-    }
+    /// <summary>The field of the hidden row id; null for a table with a primary key.</summary>
+    public static int? RowIdFieldOf(SpaceDef table) =>
+        table.Primary is { Parts: [{ Field: var first }, ..] }
+            && table.Format.ElementAtOrDefault(first) is { Name: ColumnDef.RowIdName, Type: FieldType.Unsigned }
+            ? first
+            : null;
 
     public static TableShape Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
-        return new TableShape(reader.ReadTexts(), reader.ReadNumbers(), reader.ReadNumbers(), reader.ReadInt64())
-        {
-            Constraints = new RowConstraints(reader.ReadNumbers(), reader.ReadList(ReadKey)),
-        };
+        return new TableShape(reader.ReadSpace(), reader.ReadInt64());
     }
 
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(6);
-        writer.WriteTexts(Types);
-        writer.WriteNumbers(Computed);
-        writer.WriteNumbers(Key);
+        writer.WriteArrayHead(2);
+        writer.WriteSpace(Space);
         writer.WriteInt64(Truncations);
-        writer.WriteNumbers(Constraints.Required);
-        writer.WriteList(Constraints.Keys, key =>
-        {
-            writer.WriteArrayHead(3);
-            writer.WriteNumbers(key.Fields);
-            writer.WriteBoolean(key.NullsAreEqual);
-            writer.WriteBoolean(key.IsPartial);
-        });
     }
 
-    /// <summary>What has happened to the table that makes rows of an earlier shape unfit; null when they fit.</summary>
+    /// <summary>What makes all rows of an earlier shape unfit; null when they fit. <see cref="RowSieve"/> finds single ones.</summary>
     public string? ChangeSince(TableShape earlier) =>
         Truncations != earlier.Truncations ? "it was truncated, or a change of its definition wrote all rows again"
         : !Key.SequenceEqual(earlier.Key) ? "its primary key was changed"
-        : Types.Zip(earlier.Types).Any(field => field.First.Length > 0 && field.First != field.Second) ? "the type of a column was changed"
-        : Computed.Any(field => field >= earlier.Types.Count)
+        : Fields.Zip(earlier.Fields).Any(pair => pair.First.Type.Length > 0 && pair.First.Type != pair.Second.Type)
+            ? "the type of a column was changed"
+        : Fields.Skip(earlier.Space.Format.Count).Any(field => field.IsComputed)
             ? "it got a column with NOT NULL, a default or a computed value, or an expression or partial index"
         : null;
-
-    private static UniqueFields ReadKey(ref MsgPackReader reader)
-    {
-        reader.ReadArrayHead();
-        return new UniqueFields(reader.ReadNumbers(), reader.ReadBoolean(), reader.ReadBoolean());
-    }
 
     /// <summary>True for a field that holds an expression or the predicate of an index.</summary>
     private static bool IsKeyField(SpaceDef space, int field) =>

@@ -2,52 +2,40 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
 
-/// <summary>A unique index, by what decides its duplicates.</summary>
-/// <param name="IsPartial">Rows with NULL in the first field are not in the index.</param>
-public sealed record UniqueFields(IReadOnlyList<int> Fields, bool NullsAreEqual, bool IsPartial)
-{
-    public bool IsLike(UniqueFields other) =>
-        Fields.SequenceEqual(other.Fields) && (NullsAreEqual, IsPartial) == (other.NullsAreEqual, other.IsPartial);
-}
-
-/// <summary>The constraints that storage enforces on a table beside its primary key. Rows of an earlier time may violate them.</summary>
-/// <param name="Required">The fields that must have a value in each row.</param>
-public sealed record RowConstraints(IReadOnlyList<int> Required, IReadOnlyList<UniqueFields> Keys)
-{
-    public static RowConstraints Of(SpaceDef table) => new(
-        [.. Enumerable.Range(0, table.Format.Count).Where(field => table.Format[field] is { IsNullable: false, Missing: null })],
-        [
-            .. table.Indexes.Where(index => index is { Id: > 0, IsUnique: true })
-                .Select(index => new UniqueFields([.. index.Parts.Select(part => part.Field)], index.NullsAreEqual, index.IsPartial)),
-        ]);
-
-    /// <summary>Those that at least one of some earlier definitions lacks.</summary>
-    public RowConstraints AddedSince(params IEnumerable<SpaceDef> earlier)
-    {
-        RowConstraints[] all = [.. earlier.Select(Of)];
-        return new(
-            [.. Required.Where(field => all.Any(old => !old.Required.Contains(field)))],
-            [.. Keys.Where(key => all.Any(old => !old.Keys.Any(key.IsLike)))]);
-    }
-}
-
 /// <summary>
-/// Finds the rows of one table that violate some <see cref="RowConstraints"/>. Keys are compared as they are stored. Used by one thread.
+/// Finds the rows of an earlier time that violate a table's later NOT NULL constraints and unique keys. Keys are compared as their index
+/// does it, so the rows must have the field types of the newest definition. Used by one thread.
 /// </summary>
-public sealed class RowSieve(RowConstraints constraints)
+public sealed unsafe class RowSieve
 {
-    private const byte Nil = 0xc0;
+    private readonly int[] required;
+    private readonly KeyDef[] keys;
 
-    private readonly HashSet<(int Index, string Key)> taken = [];
+    /// <summary>The keys of the rows that have passed. A key whose hash is taken stands under the next free one.</summary>
+    private readonly Dictionary<(KeyDef Index, ulong Hash), byte[]> taken = [];
+
+    private readonly MsgPackWriter buffer = new(32);
+
+    /// <param name="earlier">The definitions that the rows were stored under. What all of them have is not checked.</param>
+    public RowSieve(SpaceDef newest, params IReadOnlyCollection<SpaceDef> earlier)
+    {
+        required = [.. RequiredFields(newest).Where(field => earlier.Any(old => !RequiredFields(old).Contains(field)))];
+        keys = [.. UniqueKeys(newest).Where(key => earlier.Any(old => !UniqueKeys(old).Any(key.OrdersAs)))];
+    }
 
     /// <summary>False if the row lacks a required value.</summary>
     public bool IsComplete(ReadOnlySpan<byte> row)
     {
-        for (int i = 0; i < constraints.Required.Count; i++)
+        const byte nil = 0xc0;
+        fixed (byte* tuple = row)
         {
-            if (Field(row, constraints.Required[i]) is [Nil])
+            foreach (int field in required)
             {
-                return false;
+                byte* value = RawTuple.Field(tuple, field);
+                if (value == null || *value == nil)
+                {
+                    return false;
+                }
             }
         }
 
@@ -57,56 +45,57 @@ public sealed class RowSieve(RowConstraints constraints)
     /// <summary>Notes the row's unique keys. Returns false, and notes none, if an earlier row has one of them.</summary>
     public bool TryTakeKeys(ReadOnlySpan<byte> row)
     {
-        List<(int, string)>? own = null;
-        for (int i = 0; i < constraints.Keys.Count; i++)
+        List<(KeyDef Index, ulong Hash)>? free = null;
+        fixed (byte* tuple = row)
         {
-            if (KeyOf(constraints.Keys[i], row) is { } key)
+            foreach (KeyDef index in keys)
             {
-                (own ??= []).Add((i, key));
+                if (!index.LeavesOut(tuple) && !index.HasNull(tuple))
+                {
+                    if (FreePlace(index, tuple) is not { } hash)
+                    {
+                        return false;
+                    }
+
+                    (free ??= []).Add((index, hash));
+                }
+            }
+
+            for (int i = 0; i < free?.Count; i++)
+            {
+                buffer.Clear();
+                free[i].Index.WriteKey(tuple, buffer);
+                taken.Add(free[i], buffer.ToArray());
             }
         }
 
-        if (own is not null && taken.Overlaps(own))
-        {
-            return false;
-        }
-
-        taken.UnionWith(own ?? []);
         return true;
     }
 
-    /// <summary>Null if the row cannot be a duplicate in this index.</summary>
-    private static string? KeyOf(UniqueFields index, ReadOnlySpan<byte> row)
+    private static IEnumerable<int> RequiredFields(SpaceDef table) =>
+        Enumerable.Range(0, table.Format.Count).Where(field => table.Format[field] is { IsNullable: false, Missing: null });
+
+    private static IEnumerable<KeyDef> UniqueKeys(SpaceDef table) => table.Indexes
+        .Where(index => index is { Id: > 0, IsUnique: true } && KeyDef.IsSupported(index))
+        .Select(index => KeyDef.Create(table, index, table.Primary!));
+
+    /// <summary>Null if the row's key is taken.</summary>
+    private ulong? FreePlace(KeyDef index, byte* tuple)
     {
-        var key = new MsgPackWriter(32);
-        for (int place = 0; place < index.Fields.Count; place++)
+        ulong hash = index.HashRow(tuple);
+        for (; taken.TryGetValue((index, hash), out byte[]? key); hash++)
         {
-            ReadOnlySpan<byte> value = Field(row, index.Fields[place]);
-            if (value is [Nil] && (!index.NullsAreEqual || (place == 0 && index.IsPartial)))
+            fixed (byte* bytes = key)
             {
-                return null;
+                byte* first = bytes;
+                RawTuple.ArrayHead(ref first);
+                if (index.CompareKey(first, index.Own, tuple, known: 0) == 0)
+                {
+                    return null;
+                }
             }
-
-            key.WriteRaw(value);
         }
 
-        return Convert.ToBase64String(key.WrittenSpan);
-    }
-
-    /// <summary>Nil for a field after the row's end.</summary>
-    private static ReadOnlySpan<byte> Field(ReadOnlySpan<byte> row, int field)
-    {
-        var reader = new MsgPackReader(row);
-        if (reader.ReadArrayHead() <= field)
-        {
-            return [Nil];
-        }
-
-        for (int skipped = 0; skipped < field; skipped++)
-        {
-            reader.Skip();
-        }
-
-        return reader.ReadRaw();
+        return hash;
     }
 }

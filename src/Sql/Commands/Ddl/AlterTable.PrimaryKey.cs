@@ -90,7 +90,7 @@ internal sealed partial class AlterTable
         context.ReadRows(table);
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
         context.PutIndex(
-            table.PrimaryIndex!, context.FreeName($"{table.Name}_{CreateTable.RowIdColumn}_idx", [], table.Name), table.Columns);
+            table.PrimaryIndex!, context.FreeName($"{table.Name}_{ColumnDef.RowIdName}_idx", [], table.Name), table.Columns);
         context.PutExtras(table.SpaceId, extras with { PrimaryKeyName = null, Indexes = extras.Indexes.Remove(0) });
         hasLostKey = true;
         Reload();
@@ -109,7 +109,7 @@ internal sealed partial class AlterTable
             return;
         }
 
-        int ordinal = table.FindColumn(CreateTable.RowIdColumn) is >= 0 and var found && table.Columns[found].IsHidden ? found : AddRowId();
+        int ordinal = table.FindColumn(ColumnDef.RowIdName) is >= 0 and var found && table.Columns[found].IsHidden ? found : AddRowId();
         KeepRowsByRowId(ordinal, IsDistributedByKey || table.IsUnlogged ? [] : table.Distribution.Columns);
     }
 
@@ -170,9 +170,9 @@ internal sealed partial class AlterTable
     /// <summary>Numbers the rows in their present order; gives the new column's ordinal.</summary>
     private int AddRowId()
     {
-        if (table.FindColumn(CreateTable.RowIdColumn) >= 0)
+        if (table.FindColumn(ColumnDef.RowIdName) >= 0)
         {
-            throw Refusal(SqlStates.DuplicateColumn, CreateTable.RowIdColumn, "has the name that a table without a primary key needs for its row id", "rename the column first");
+            throw Refusal(SqlStates.DuplicateColumn, ColumnDef.RowIdName, "has the name that a table without a primary key needs for its row id", "rename the column first");
         }
 
         ColumnDef column = CreateTable.RowId(KeyFields.PlaceOfNewColumn(context, table)) with { IsNullable = true };

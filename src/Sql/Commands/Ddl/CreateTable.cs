@@ -8,9 +8,6 @@ namespace Picodata.Sql.Commands;
 /// <summary>CREATE TABLE: its columns, constraints and sequences as rows of system spaces.</summary>
 internal sealed class CreateTable
 {
-    /// <summary>Column of tables without a primary key: hidden, filled from a sequence, and their key.</summary>
-    public const string RowIdColumn = ColumnDef.RowIdName;
-
     private const int MostColumns = 1600;
 
     private readonly DdlContext context;
@@ -370,8 +367,8 @@ internal sealed class CreateTable
         return parts;
     }
 
-    /// <summary>The column <see cref="RowIdColumn"/>, without its sequence.</summary>
-    public static ColumnDef RowId(int ordinal) => new(RowIdColumn, SqlType.Int8) { Ordinal = ordinal, FieldType = FieldType.Unsigned, IsHidden = true, IsNullable = false };
+    /// <summary>The column <see cref="ColumnDef.RowIdName"/>, without its sequence.</summary>
+    public static ColumnDef RowId(int ordinal) => new(ColumnDef.RowIdName, SqlType.Int8) { Ordinal = ordinal, FieldType = FieldType.Unsigned, IsHidden = true, IsNullable = false };
 
     private void AddRowId()
     {
@@ -383,12 +380,12 @@ internal sealed class CreateTable
     private void Write(uint id)
     {
         bool isUnlogged = statement.IsUnlogged || statement.IsTemporary;
-        bool hasKey = columns[key![0].Ordinal].Name != RowIdColumn;
+        bool hasKey = columns[key![0].Ordinal].Name != ColumnDef.RowIdName;
         Distribution distribution = DistributionOf();
         key = hasKey || isUnlogged ? key : RowIdKey.Parts(context, columns, key[0].Ordinal, distribution.Columns);
         MemberVersions.RequireTypes(context.Transaction, columns);
         context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), isUnlogged, columns));
-        string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{RowIdColumn}_idx", taken, name);
+        string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{ColumnDef.RowIdName}_idx", taken, name);
         context.PutPicoTable(id, name, distribution, columns, context.User.Id, isUnlogged);
         context.PutIndex(id, 0, indexName, true, key, columns);
         uint next = 1;

@@ -1,5 +1,6 @@
 using Picodata.Sharding;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -36,9 +37,43 @@ public sealed class TableShapeTests
         Assert.Equal(expected, ShapeOf(places, space).ChangeSince(earlier));
     }
 
+    [Theory]
+    [InlineData("numeric", "(1, 1.0), (2, 1.00), (3, 2), (4, null), (5, null)", "create unique index on t (v)", "2")]
+    [InlineData("float8", "(1, '0'), (2, '-0'), (3, 'NaN'), (4, 'NaN')", "create unique index on t (v)", "2 4")]
+    [InlineData("citext", "(1, 'Ann'), (2, 'ANN'), (3, 'Bob')", "create unique index on t (v)", "2")]
+    [InlineData("int", "(1, null), (2, null), (3, 1)", "create unique index on t (v) nulls not distinct", "2")]
+    [InlineData("int", "(1, null), (2, 1), (3, 1)", "alter table t alter v set not null", "1")]
+    [InlineData("int", "(1, 1), (2, 1), (3, 2)", "create unique index on t (v, padded)", "2")]
+    [InlineData("int", "(1, 1), (2, 1)", "create index on t (v)", "")]
+    public async Task Earlier_rows_are_left_out_as_the_later_index_would_refuse_them(string type, string rows, string change, string unfit)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync($"create extension citext; create table t (id int primary key, v {type}); insert into t values {rows}");
+        await client.RunAsync("alter table t add padded int default 7");
+        uint space = places.Bench.Engine.SpreadTables.Single().SpaceId;
+        using DatabaseImage earlier = places.Bench.Engine.Database.OpenImage();
+        await client.RunAsync($"delete from t; {change}");
+        Assert.Null(ShapeOf(places, space).ChangeSince(TableShape.Of(earlier, space)!));
+        var sieve = new RowSieve(ShapeOf(places, space).Space, earlier.Schema.Space(space)!);
+
+        List<int> refused = [];
+        using IndexCursor cursor = earlier.OpenCursor(space, KeyRange.All);
+        for (int id = 1; cursor.MoveNext(); id++)
+        {
+            refused.AddRange(sieve.IsComplete(cursor.Current) && sieve.TryTakeKeys(cursor.Current) ? [] : [id]);
+        }
+
+        Assert.Equal(unfit, string.Join(' ', refused));
+    }
+
+    /// <summary>The shape as the command gets it, through a message.</summary>
     private static TableShape ShapeOf(SpreadPlaces places, uint space)
     {
         using DatabaseImage image = places.Bench.Engine.Database.OpenImage();
-        return TableShape.Of(image, space)!;
+        var writer = new MsgPackWriter(64);
+        TableShape.Of(image, space)!.Write(writer);
+        var reader = new MsgPackReader(writer.WrittenSpan);
+        return TableShape.Read(ref reader);
     }
 }
