@@ -28,9 +28,12 @@ internal sealed class SessionParts
         var triggers = new TriggerQueue(core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
+        var advisory = new AdvisoryJournal(core.Engine.AdvisoryLocks, core.Login.ProcessId, core.Share);
+        core.Evaluation.SetFeature(advisory);
+        var effects = new RunEffects(core.Transaction, core.Settings, Portals, core.Deferred, triggers, advisory);
         Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,
             core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences,
-            core.Direct);
+            effects, core.Direct);
         var keyRows = new KeyRows(core.Engine, core.Transaction, core.Evaluation, core.Work, Spread, Plans, Runner, core.Direct);
         var keys = new ForeignKeyChecks(
             core.Transaction, core.Evaluation, core.OwnerRights, core.Frame, Runner, core.Deferred, keyRows, core.Refusal);

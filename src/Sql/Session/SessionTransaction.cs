@@ -320,6 +320,14 @@ internal sealed class SessionTransaction(
 
     // ---- savepoints
 
+    /// <summary>The number of audit events that wait for the commit.</summary>
+    public int AuditMark => changes.Audited.Count;
+
+    public void ForgetAudited(int mark) => changes.Audited.RemoveRange(mark, changes.Audited.Count - mark);
+
+    /// <summary>Begins a <see cref="Stamp"/> that nothing carries yet.</summary>
+    public long NextStamp() => ++Stamp;
+
     public void SetSavepoint(string name) => SetSavepoint(name, round?.Block?.Parts ?? []);
 
     /// <param name="parts">As <see cref="Savepoint.Parts"/>.</param>
@@ -327,7 +335,7 @@ internal sealed class SessionTransaction(
     {
         RunningStatement.CheckHeap();
         TransactionMark? mark = (IsDirect ? Storage : Ensure())?.Mark();
-        savepoints.Add(new Savepoint(name, ++Stamp, mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
+        savepoints.Add(new Savepoint(name, NextStamp(), mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, AuditMark)
         {
             HasUserChanges = HasUserChanges,
             Modes = Modes,
@@ -371,7 +379,7 @@ internal sealed class SessionTransaction(
 
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
-        changes.Audited.RemoveRange(entry.AuditedChanges, changes.Audited.Count - entry.AuditedChanges);
+        ForgetAudited(entry.AuditedChanges);
         savepoints.Keep(at + 1);
         block.IsFailed = false;
         HasUserChanges = entry.HasUserChanges;

@@ -227,8 +227,15 @@ public sealed class AdvisoryLocks
             return false;
         }
 
-        Add(key, processId, scope, payer);
+        // A transaction's earlier lock lasts at least as long as a later one.
+        if (!scope.OfTransaction || held.GetValueOrDefault(key)?.Keys.Any(IsEarlier) != true)
+        {
+            Add(key, processId, scope, payer);
+        }
+
         return true;
+
+        bool IsEarlier(Hold hold) => hold == new Hold(processId, scope with { Stamp = hold.Scope.Stamp });
     }
 
     /// <summary>Throws 53200 when the payer has no memory for another lock.</summary>

@@ -59,19 +59,29 @@ internal static class SessionFunctions
             {
                 string end = (ofTransaction ? "advisory_xact_lock" : "advisory_lock") + mode;
                 AdvisoryLocks.LockScope Scope(EvaluationContext context) => new(shared, ofTransaction, ofTransaction ? context.System().TransactionStamp : 0);
+                bool Noted(bool isTaken, ReadOnlySpan<Datum> arguments, EvaluationContext context) =>
+                    ofTransaction ? isTaken : NoteAdvisory(isTaken, 1, shared, arguments, context);
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
                     ISystemAccess session = context.System();
                     session.AdvisoryLocks.Lock(
                         Key(arguments, context), Pid(context), Scope(context), session.Memory, session.LockTimeout, context);
+                    Noted(true, arguments, context);
                     return Datum.Text("");
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>
-                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context), context.System().Memory)), Volatility.Volatile);
+                {
+                    ISystemAccess session = context.System();
+                    bool isTaken = session.AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context), session.Memory);
+                    return Datum.Bool(Noted(isTaken, arguments, context));
+                }, Volatility.Volatile);
             }
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>
-                Datum.Bool(context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), shared)), Volatility.Volatile);
+            {
+                bool wasHeld = context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), shared);
+                return Datum.Bool(NoteAdvisory(wasHeld, -1, shared, arguments, context));
+            }, Volatility.Volatile);
         }
 
         Add("pg_advisory_unlock_all", SqlType.Void, [], (_, context) =>
@@ -87,6 +97,17 @@ internal static class SessionFunctions
 
             return Datum.Text("");
         }, Volatility.Volatile);
+    }
+
+    /// <summary>Notes a change of a session's lock if it is done, and returns whether it is.</summary>
+    private static bool NoteAdvisory(bool isDone, int change, bool shared, ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    {
+        if (isDone)
+        {
+            context.FindFeature<AdvisoryJournal>()?.Note(Key(arguments, context), shared, change);
+        }
+
+        return isDone;
     }
 
     private static AdvisoryLocks.AdvisoryKey Key(ReadOnlySpan<Datum> arguments, EvaluationContext context) => arguments.Length == 1

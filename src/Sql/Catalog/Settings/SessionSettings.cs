@@ -165,14 +165,15 @@ internal sealed class SessionSettings
 
         (string key, string? normalized) = value is null ? (Known(name), null) : Checked(name, value);
         memory?.Add(SettingsMemory.SizeOf(key, normalized) + (2 * SettingsMemory.SizeOf(key, null)));
+        bool isFirst = false;
         if (SettingDef.IsCustom(key))
         {
             // once named it exists, whatever becomes of the transaction
             key = key.ToLowerInvariant();
-            sessionDefaults.TryAdd(key, "");
+            isFirst = sessionDefaults.TryAdd(key, "");
         }
 
-        Store(key, normalized, isLocal);
+        Store(key, normalized, isLocal, isFirst);
         if (key == SessionIdentity.Authorization)
         {
             // whose rights the role had been taken from is not there any more
@@ -272,6 +273,17 @@ internal sealed class SessionSettings
         changes.RemoveRange(mark, changes.Count - mark);
     }
 
+    /// <summary>A statement runs again. Unlike <see cref="RollbackTo"/>, this also forgets the names that it has brought in.</summary>
+    public void TakeBack(int mark)
+    {
+        foreach (Change change in changes.Skip(mark).Where(change => change.IsFirst))
+        {
+            sessionDefaults.Remove(change.Name);
+        }
+
+        RollbackTo(mark);
+    }
+
     /// <summary>Names and values that clients must be told now; empties the list.</summary>
     public IEnumerable<(string Name, string Value)> TakeReports()
     {
@@ -341,7 +353,7 @@ internal sealed class SessionSettings
         return (setting.Name, Identity is not null && SessionIdentity.Keeps(name) ? Identity.Take(name, value) : setting.Normalize(value));
     }
 
-    private void Store(string key, string? value, bool isLocal)
+    private void Store(string key, string? value, bool isLocal, bool isFirst = false)
     {
         if (value is null && SessionIdentity.Keeps(key) && !values.ContainsKey(key))
         {
@@ -349,7 +361,7 @@ internal sealed class SessionSettings
         }
 
         NoteKnown(key);
-        changes.Add(new Change(key, values.GetValueOrDefault(key), isLocal));
+        changes.Add(new Change(key, values.GetValueOrDefault(key), isLocal) { IsFirst = isFirst });
         if (value is null)
         {
             values.Remove(key);
@@ -446,6 +458,9 @@ internal sealed class SessionSettings
 
     private sealed record Change(string Name, string? OldValue, bool IsLocal)
     {
+        /// <summary>The session had no setting of this name before.</summary>
+        public bool IsFirst { get; init; }
+
         public bool IsOf(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -49,6 +49,9 @@ internal interface IStatementRunner
     /// <summary>Repeats an attempt that may take long, until it returns no lock to wait for.</summary>
     ValueTask RepeatAsync(Func<Task?> attempt);
 
+    /// <summary>Encloses the attempts of a statement without a plan, if these may call functions.</summary>
+    IAttempts OpenAttempts();
+
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     Resumed<bool> WaitLockAsync(Task wait);
 
@@ -57,6 +60,13 @@ internal interface IStatementRunner
 
     /// <summary>Sends the pending output, once everything that it shows is durable.</summary>
     Resumed<bool> FlushAsync(ICommandOutput output);
+}
+
+/// <summary>The attempts of a statement that is repeated after each wait for a lock.</summary>
+internal interface IAttempts : IDisposable
+{
+    /// <summary>Takes back what the functions of the previous attempt have left in the session besides rows.</summary>
+    void Begin();
 }
 
 /// <summary>A statement whose writes are done and whose rows can be pulled. Disposing of it releases the rows.</summary>

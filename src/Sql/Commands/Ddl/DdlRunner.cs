@@ -35,6 +35,7 @@ internal sealed class DdlRunner(
 
         HasRun = true;
         int doubts = 0;
+        using IAttempts attempts = runner.OpenAttempts();
         while (true)
         {
             Transaction current = runner.BeginStatement();
@@ -45,6 +46,7 @@ internal sealed class DdlRunner(
                 await runner.WaitAsync(ValueTask.CompletedTask);
             }
 
+            attempts.Begin();
             int told = notices.Count;
             (int start, int startElsewhere) = (current.Savepoint(), transaction.Elsewhere?.Savepoint() ?? 0);
             RowsElsewhereException? elsewhere = null;

@@ -19,6 +19,8 @@ internal sealed class DeferredKeys(MemoryShare share)
 
     public bool HasWaiting => waiting.Count > 0;
 
+    public bool IsEmpty => waiting.Count + passed.Count + modes.Count == 0;
+
     public bool IsDeferred(ForeignKey key) => IsDeferred(key.Oid, key.Deferral);
 
     /// <summary>Of a foreign key or a constraint trigger.</summary>
@@ -80,7 +82,7 @@ internal sealed class DeferredKeys(MemoryShare share)
     /// <summary>Takes back all from a stamp on; 0 when the transaction ends.</summary>
     public void RollBack(long stamp)
     {
-        if (waiting.Count + passed.Count + modes.Count > 0)
+        if (!IsEmpty)
         {
             Forget(stamp);
         }

@@ -28,7 +28,7 @@ internal sealed class StatementRunner(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
     SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementFrame frame, StatementThreads threads,
     StatementRights rights, StatementLimits limits, SpreadStatements spread, SessionPlans plans, TriggerQueue triggers,
-    ClusterRowUpdates clusterRows, SessionSequences sequences, DirectAdmission? direct) : IStatementRunner
+    ClusterRowUpdates clusterRows, SessionSequences sequences, RunEffects effects, DirectAdmission? direct) : IStatementRunner
 {
     /// <summary>Set once, after construction: the checks run their own statements through this runner.</summary>
     public IAfterWrites Checks { private get; set; } = null!;
@@ -305,6 +305,8 @@ internal sealed class StatementRunner(
         }
     }
 
+    public IAttempts OpenAttempts() => new RunEffects.Attempts(effects);
+
     public Resumed<ReadOnlyMemory<byte>> ReadAsync(ICommandOutput output) => new(ReceiveAsync(output), threads);
 
     /// <summary>A context with its own memory account, for a statement that runs beside the client's.</summary>
@@ -332,6 +334,7 @@ internal sealed class StatementRunner(
         }
 
         using var start = new OpenStatement.Start(open);
+        using AdvisoryJournal.Scope runs = effects.Open();
         ExecutionContext context = open.Context;
         while (true)
         {
@@ -367,7 +370,7 @@ internal sealed class StatementRunner(
             PrepareCalls(plan, context);
             await (direct is not null && plan.Keyed!.Draws ? PrepareDrawsAsync(plan.Keyed) : default).ConfigureAwait(false);
             await threads.ReachRows;
-            int told = notices.Count;
+            (int told, RunMark before) = (notices.Count, effects.Mark(plan.CallsRoutines));
             context.Transaction = current;
             context.Parameters = parameters;
             context.StepLimit = limits.Of(plan, parameters).Steps;
@@ -389,6 +392,7 @@ internal sealed class StatementRunner(
 
             TakeBackRun(plan, told);
             await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
+            effects.TakeBack(before);
         }
     }
 

@@ -129,6 +129,25 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         }
     }
 
+    /// <summary>The portals that a function could fetch from, with their positions.</summary>
+    public (Portal Portal, int At)[] Positions() => byName.Count > (byName.GetValueOrDefault("") is { Kept: null } ? 1 : 0)
+        ? [.. byName.Values.Where(portal => portal.Kept is not null).Select(portal => (portal, portal.At))]
+        : [];
+
+    /// <summary>Closes the cursors that were opened since <see cref="Positions"/>, and moves the others back.</summary>
+    public void ReturnTo((Portal Portal, int At)[] positions)
+    {
+        foreach (Portal portal in byName.Values.Where(portal => portal.IsCursor).Except(positions.Select(one => one.Portal)).ToArray())
+        {
+            Close(portal.Name);
+        }
+
+        foreach ((Portal portal, int at) in positions)
+        {
+            portal.At = at;
+        }
+    }
+
     /// <summary>Marks all portals as done, except cursors WITH HOLD. Those outlive the transaction, with their rows.</summary>
     public void KeepHoldCursors()
     {
