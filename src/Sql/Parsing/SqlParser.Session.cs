@@ -376,6 +376,7 @@ public sealed partial class SqlParser
         target.SourceStart = start;
         target.SourceLength = PreviousEnd - start;
         target.ParameterCount = Math.Max(_highestParameter, _questions);
+        (_highestParameter, _questions) = (0, 0); // EXECUTE supplies them, not a Bind message for the PREPARE
         return new PrepareStatement(name, types, target) { Position = position };
     }
 

@@ -105,6 +105,14 @@ public sealed class ParserTests
         Assert.IsType<EmptyStatement>(Assert.Single(SqlParser.ParseScript(" /* nothing */ ;; ")));
     }
 
+    [Fact]
+    public void The_parameters_of_a_prepared_statement_are_not_those_of_its_PREPARE()
+    {
+        var prepare = (PrepareStatement)SqlParser.ParseStatement("prepare q (int) as select $1 + $2");
+
+        Assert.Equal((0, 2), (prepare.ParameterCount, prepare.Target.ParameterCount));
+    }
+
     [Theory]
     [InlineData(5_000)]
     [InlineData(200_000)]
