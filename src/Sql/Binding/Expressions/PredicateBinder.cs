@@ -168,6 +168,13 @@ internal static class PredicateBinder
 
     private static SqlType? CommonInType(BoundExpression operand, BoundExpression[] items)
     {
+        // As in PostgreSQL, a list of values makes its numbers real, although real = numeric compares in double precision.
+        if (items.Append(operand).Any(one => one.Type == SqlType.Float4) && items.Append(operand).All(one => YieldsToReal(one.Type))
+            && !items.Any(item => ExpressionRewriter.Any(item, node => node is BoundColumn)))
+        {
+            return SqlType.Float4;
+        }
+
         SqlType type = operand.Type;
         foreach (BoundExpression item in items)
         {
@@ -194,6 +201,9 @@ internal static class PredicateBinder
 
         return type == SqlType.Unknown ? SqlType.Text : type;
     }
+
+    private static bool YieldsToReal(SqlType type) => type == SqlType.Float4 || type == SqlType.Numeric || type == SqlType.Unknown
+        || type == SqlType.Int2 || type == SqlType.Int4 || type == SqlType.Int8;
 
     private static BoundExpression Alternatives(BindingContext context, BoundExpression operand, BoundExpression[] items, InListExpr x)
     {
