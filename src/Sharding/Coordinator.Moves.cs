@@ -203,8 +203,13 @@ public sealed partial class Coordinator
             isSettling ? Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false) : Database.BeginInBackground();
         using var move = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted) { ChangesMap = true };
         home.BeginStatement();
+
+        // The readers of a partition lock only its root.
+        uint FindFirstLock() => mode == TableLockMode.Exclusive ? table.FindRoot(home) : table.SpaceId;
+        uint first = FindFirstLock();
+        await moving.LockAsync(home, first, mode, cancel).ConfigureAwait(false);
         await moving.LockAsync(home, table.SpaceId, mode, cancel).ConfigureAwait(false);
-        if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
+        if (first != FindFirstLock() || (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known)))
             throw new DbException(SqlStates.LockNotAvailable, "the table was changed concurrently", hint: "its rows may now have to stay on one replicaset");
         await move.BeginStatementAsync([new ShardAccess(table, default, !isSettling)], readsHome: true, cancel).ConfigureAwait(false);
         long moved = await change(move.Moves).ConfigureAwait(false);

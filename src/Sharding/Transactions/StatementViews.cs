@@ -111,10 +111,7 @@ internal sealed class StatementViews(ICoordinator coordinator, Transaction local
         Place? known = places.Find(owner);
         if (places.KeepsViews && snapshot is null && known is null)
         {
-            throw life != Life.Late ? Owner.Away(owner, null) : new DbException(
-                SqlStates.SerializationFailure,
-                "the transaction took its snapshot before it first used a table that is sharded over several replicasets",
-                hint: "run the transaction again");
+            throw WhyNoView(owner);
         }
 
         // A new branch would have a view of another moment, and would lack the statement's locks.
@@ -145,6 +142,18 @@ internal sealed class StatementViews(ICoordinator coordinator, Transaction local
         .Select(read => new ReadScope(read.Table.SpaceId, read.Bucket))
         .Aggregate((one, other) =>
             new ReadScope(one.SpaceId == other.SpaceId ? one.SpaceId : 0, one.Bucket == other.Bucket ? one.Bucket : 0));
+
+    /// <summary>The error for an owner at which a transaction that keeps its views has none.</summary>
+    private DbException WhyNoView(string owner)
+    {
+        string? reason = life == Life.Late
+            ? "the transaction took its snapshot before it first used a table that is sharded over several replicasets"
+            : coordinator.Maps.Owners(local).Contains(owner) ? null
+            : $"rows have moved to replicaset {owner} since the transaction's snapshot";
+        return reason is null
+            ? Owner.Away(owner, null)
+            : new DbException(SqlStates.SerializationFailure, reason, hint: "run the transaction again");
+    }
 
     /// <summary>A statement that reads at one place needs no cut. Its buckets must still be there when the view is open.</summary>
     private async ValueTask<bool> TryOpenAloneAsync(ShardAccess[] reads, bool readsLocal, ReadScope scope)

@@ -2,6 +2,7 @@ using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -23,24 +24,26 @@ internal sealed class SpreadAccesses
     private readonly Use[] uses;
     private readonly Relation[] read;
     private readonly IShards shards;
-    private readonly bool[] wasSpread;
+    private readonly Database database;
+    private readonly (bool IsSpread, bool IsCommitted)[] planned;
 
-    private SpreadAccesses(Use[] uses, Relation[] read, IShards shards)
+    private SpreadAccesses(Use[] uses, Relation[] read, IShards shards, Database database)
     {
         this.uses = uses;
         this.read = read;
         this.shards = shards;
-        wasSpread = Array.ConvertAll(uses, use => shards.IsSpread(use.Table.SpaceId));
+        this.database = database;
+        planned = Array.ConvertAll(uses, StateOf);
     }
 
-    /// <summary>True when tables were spread, or brought home, since the plan was made: its costs are others now.</summary>
+    /// <summary>True when tables were spread, brought home or dropped since the plan was made. Its fragments may not fit any more.</summary>
     public bool IsStale
     {
         get
         {
             for (int i = 0; i < uses.Length; i++)
             {
-                if (wasSpread[i] != shards.IsSpread(uses[i].Table.SpaceId))
+                if (planned[i] != StateOf(uses[i]))
                 {
                     return true;
                 }
@@ -51,7 +54,7 @@ internal sealed class SpreadAccesses
     }
 
     /// <summary>Null when no table of the statement can be spread.</summary>
-    public static SpreadAccesses? Of(BoundStatement bound, PlanNode root, IShards shards)
+    public static SpreadAccesses? Of(BoundStatement bound, PlanNode root, IShards shards, Database database)
     {
         TableDef[] tables = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
             .SelectMany(table => table.Holders).Where(table => table.Spread is not null)];
@@ -73,7 +76,7 @@ internal sealed class SpreadAccesses
         uses.AddRange(bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>().Where(table => table.IsRouted)
             .SelectMany(table => table.Holders).Where(table => table.Spread is not null).ExceptBy(uses.ConvertAll(use => use.Table.SpaceId), table => table.SpaceId)
             .Select(table => new Use(table, false, null)));
-        return new SpreadAccesses([.. uses], [.. bound.AllAccesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards);
+        return new SpreadAccesses([.. uses], [.. bound.AllAccesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards, database);
     }
 
     /// <summary>The tables that are spread now; null when there are none.</summary>
@@ -129,6 +132,9 @@ internal sealed class SpreadAccesses
 
         return accesses;
     }
+
+    private (bool IsSpread, bool IsCommitted) StateOf(Use use) =>
+        shards.IsSpread(use.Table.SpaceId) ? (true, database.Schema.Space(use.Table.SpaceId) is not null) : default;
 
     private static List<ShardAccess> AccessesOf(Use use, SpreadTable table, Datum[] parameters)
     {

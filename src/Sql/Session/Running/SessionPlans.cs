@@ -302,7 +302,7 @@ internal sealed class SessionPlans(
             CallsRoutines = callsRoutines,
             WritesGlobalTable = bound.AllAccesses.Any(
                 access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
-            SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
+            SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards, engine.Database),
             CallsWriters = binder.Uses.Called.Exists(function => function.Volatility == Volatility.Volatile),
             LockedParents = engine.Options.Shards is null ? [] : LockedParentsOf(bound, catalog.Catalog),
             Keyed = keyed,

@@ -94,8 +94,9 @@ internal sealed class SpreadStatements(
             return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
         }
 
-        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table =>
-            IsAltered(current, table) && !current.DefinitionsOf(table.SpaceId).Any() && !IsNew(table) && !HasBroughtHome(current, table)))
+        // The views still have a dropped table. But after its own DDL, a transaction would look for the table's map in vain.
+        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table => IsAltered(current, table)
+            && !current.DefinitionsOf(table.SpaceId).Any() && (transaction.HasDdl || !IsNew(table)) && !HasBroughtHome(current, table)))
         {
             throw new DbException(
                 SqlStates.SerializationFailure, "a table was changed since the transaction began to read",
@@ -218,7 +219,7 @@ internal sealed class SpreadStatements(
         new PushDown(catalog, IsSpread, RowsOf, transaction.HasOlderMembers)
         {
             KnowDefinitions = catalog.Types.IsSameAs(engine.State.Catalog.Types)
-                && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null),
+                && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null || IsDropped(table)),
             IsCommitted = table => ReferenceEquals(table.Space, CommittedSpace(table.SpaceId)),
             LeastExchanged = engine.Options.LeastExchanged,
         }.Rewrite(plan, bound);
@@ -289,6 +290,9 @@ internal sealed class SpreadStatements(
         && current.Schema.Space(spaceId) is { } own && !ReferenceEquals(own, committed) && IsSpread(spaceId)
             ? new OwnerDefinition(committed, current)
             : null;
+
+    /// <summary>True for a spread table that only an old snapshot still has.</summary>
+    private bool IsDropped(TableDef table) => table.Spread is { } spread && IsNew(spread) && IsSpread(table.SpaceId) && !transaction.HasDdl;
 
     private static IEnumerable<TableDef> HoldersOf(IEnumerable<RelationAccess> accesses) =>
         accesses.Select(access => access.Relation).OfType<TableDef>().SelectMany(table => table.Holders);

@@ -439,7 +439,7 @@ internal sealed class StatementRunner(
             RequireKnownKeys(current, plan);
         }
 
-        if (!ReferenceEquals(plan.Catalog, transaction.Catalog))
+        if (!ReferenceEquals(plan.Catalog, transaction.Catalog) || (current.KeepsView && plan.SpreadAccesses is { IsStale: true }))
         {
             return Task.CompletedTask;
         }
