@@ -40,7 +40,7 @@ DELETE FROM num_keys WHERE v = 'nan';
 UPDATE num_special SET f = f * v RETURNING id, f;
 DROP TABLE num_special, num_keys;
 SELECT '1.0000000596046447753906251'::float4;
--- a list of values with a real among them is compared as real
+-- a real and a list of values are compared as real
 CREATE TABLE real_lists (id int PRIMARY KEY, x real, n numeric);
 INSERT INTO real_lists VALUES (1, 0.1, 0.1), (2, 0.9, 0.9), (3, 16777216, 1);
 SELECT id FROM real_lists WHERE x IN (0.1, 0.9, 16777217) ORDER BY id;

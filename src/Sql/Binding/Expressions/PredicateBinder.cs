@@ -169,7 +169,7 @@ internal static class PredicateBinder
     private static SqlType? CommonInType(BoundExpression operand, BoundExpression[] items)
     {
         // As in PostgreSQL, a list of values makes its numbers real, although real = numeric compares in double precision.
-        if (items.Append(operand).Any(one => one.Type == SqlType.Float4) && items.Append(operand).All(one => YieldsToReal(one.Type))
+        if (operand.Type == SqlType.Float4 && items.All(item => YieldsToReal(item.Type))
             && !items.Any(item => ExpressionRewriter.Any(item, node => node is BoundColumn)))
         {
             return SqlType.Float4;
