@@ -14,6 +14,20 @@ internal sealed partial class RoutineCalls
     /// <summary>Triggers that run inside of each other now.</summary>
     public int TriggerDepth { get; private set; }
 
+    /// <summary>Runs the writes of a foreign key's action. PostgreSQL does that in a trigger, so BEFORE triggers are nested.</summary>
+    public T InKeyAction<T>(Func<T> write)
+    {
+        TriggerDepth++;
+        try
+        {
+            return write();
+        }
+        finally
+        {
+            TriggerDepth--;
+        }
+    }
+
     /// <summary>Whether the condition of WHEN is true, or there is none.</summary>
     public bool Holds(TriggerEvent cause)
     {

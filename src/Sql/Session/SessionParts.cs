@@ -30,7 +30,7 @@ internal sealed class SessionParts
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
         var advisory = new AdvisoryJournal(core.Engine.AdvisoryLocks, core.Login.ProcessId, core.Share);
         core.Evaluation.SetFeature(advisory);
-        var effects = new RunEffects(core.Transaction, core.Settings, Portals, core.Deferred, triggers, advisory);
+        var effects = new RunEffects(core.Transaction, core.Settings, Portals, core.Deferred, triggers, core.Sequences, advisory);
         Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,
             core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences,
             effects, core.Direct);

@@ -15,8 +15,6 @@ internal sealed class SessionSequences(
     private UserCatalog? askedBy;
     private uint askedFor;
 
-    private readonly Dictionary<uint, long> values = [];
-    private uint? last;
     private byte[]? drawn;
 
     /// <summary>What CACHE has left.</summary>
@@ -28,16 +26,23 @@ internal sealed class SessionSequences(
     /// <summary>MessagePack values: the sequence of <c>lastval</c> or 0, then each sequence and its <c>currval</c>. The same array as long as nothing changes.</summary>
     public byte[] Drawn => drawn ??= WriteDrawn();
 
+    /// <summary>A statement that runs again sets this back. The sequences themselves stay where they are.</summary>
+    public CurrentValues Current
+    {
+        get;
+        set => (field, drawn) = (value, null);
+    }
+
     /// <summary>Takes over what another session has drawn.</summary>
     /// <param name="before">Its <see cref="Drawn"/>.</param>
     /// <param name="taken">Later values, in their order.</param>
     public void Resume(byte[] before, IEnumerable<(uint SequenceOid, long Value)> taken)
     {
         var reader = new MsgPackReader(before);
-        last = reader.ReadUInt32();
+        Current = Current with { Last = reader.ReadUInt32() };
         while (!reader.AtEnd)
         {
-            values.Add(reader.ReadUInt32(), reader.ReadInt64());
+            Current = Current.With(reader.ReadUInt32(), reader.ReadInt64());
         }
 
         NoteDraws(taken, []);
@@ -86,16 +91,16 @@ internal sealed class SessionSequences(
 
     public long CurrentValue(uint sequenceOid)
     {
-        evaluation.RequireHome(when: !values.ContainsKey(sequenceOid));
+        evaluation.RequireHome(when: Current.Of(sequenceOid) is null);
         SequenceDef sequence = Find(sequenceOid, AccessCommand.CurrentValue);
-        return values.TryGetValue(sequenceOid, out long value) ? value
-            : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"currval of sequence \"{sequence.Name}\" is not yet defined in this session");
+        return Current.Of(sequenceOid)
+            ?? throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"currval of sequence \"{sequence.Name}\" is not yet defined in this session");
     }
 
     public long LastValue()
     {
-        evaluation.RequireHome(when: last is null);
-        return last is { } oid && values.ContainsKey(oid) ? CurrentValue(oid)
+        evaluation.RequireHome(when: Current.Last is null);
+        return Current.Last is { } oid && Current.Of(oid) is not null ? CurrentValue(oid)
             : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "lastval is not yet defined in this session");
     }
 
@@ -117,16 +122,15 @@ internal sealed class SessionSequences(
         transaction.NoteSequenceSet(sequence.SequenceId);
         if (isCalled)
         {
-            (values[sequenceOid], drawn) = (value, null);
+            Current = Current.With(sequenceOid, value);
         }
     }
 
     /// <summary>The session has drawn nothing yet.</summary>
     public void Forget()
     {
-        values.Clear();
         cached.Clear();
-        (last, drawn) = (null, null);
+        Current = default;
     }
 
     /// <summary>
@@ -151,8 +155,8 @@ internal sealed class SessionSequences(
     private byte[] WriteDrawn()
     {
         var writer = new MsgPackWriter(32);
-        writer.WriteUInt64(last ?? 0);
-        foreach ((uint oid, long value) in values)
+        writer.WriteUInt64(Current.Last ?? 0);
+        foreach ((uint oid, long value) in Current.All)
         {
             writer.WriteUInt64(oid);
             writer.WriteInt64(value);
@@ -164,8 +168,8 @@ internal sealed class SessionSequences(
     /// <param name="isRowId">PostgreSQL draws nothing for a table without a key, so <c>lastval</c> stays as it is.</param>
     private long Note(uint sequenceOid, long value, bool isRowId)
     {
-        (last, drawn) = (isRowId ? last : sequenceOid, null);
-        return values[sequenceOid] = value;
+        Current = Current.With(sequenceOid, value) with { Last = isRowId ? Current.Last : sequenceOid };
+        return value;
     }
 
     private SequenceDef Find(uint oid, AccessCommand command)

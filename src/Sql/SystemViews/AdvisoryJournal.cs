@@ -29,7 +29,7 @@ internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, Memory
     }
 
     /// <summary>Throws 53200 when the session has no memory for the note.</summary>
-    /// <param name="change">1 for a lock that was taken, -1 for one that was given back.</param>
+    /// <param name="change">How often the lock was taken; negative if it was given back.</param>
     public void Note(AdvisoryLocks.AdvisoryKey key, bool isShared, int change)
     {
         if (openStatements > 0)
@@ -48,10 +48,15 @@ internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, Memory
         steps.RemoveRange(mark, steps.Count - mark);
         foreach ((SessionLock held, int change) in changes)
         {
-            surplus.AddRange(Enumerable.Repeat(held, Math.Max(change, 0)));
-            for (int i = change; i < 0; i++)
+            var scope = new AdvisoryLocks.LockScope(held.IsShared);
+            if (change > 0 && locks.TryLock(held.Key, processId, scope with { IsOfStatement = true }, share))
             {
-                locks.TryLock(held.Key, processId, new AdvisoryLocks.LockScope(held.IsShared, OfTransaction: false), share);
+                surplus.Add(held);
+            }
+
+            for (int i = 0; i < Math.Abs(change); i++)
+            {
+                _ = change > 0 ? locks.Unlock(held.Key, processId, scope) : locks.TryLock(held.Key, processId, scope, share);
             }
         }
     }
@@ -60,7 +65,7 @@ internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, Memory
     {
         while (surplus.Count > kept)
         {
-            locks.Unlock(surplus[^1].Key, processId, surplus[^1].IsShared);
+            locks.Unlock(surplus[^1].Key, processId, new AdvisoryLocks.LockScope(surplus[^1].IsShared, IsOfStatement: true));
             surplus.RemoveAt(surplus.Count - 1);
         }
 

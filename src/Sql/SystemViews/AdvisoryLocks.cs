@@ -5,6 +5,7 @@
 // 1. All state is guarded by Gate; waiting is by Monitor, woken at every release.
 // 2. A waiter looks at its cancel token at least every WakeMilliseconds.
 // 3. Nobody begins to wait in a circle of waiters: the one who would close it gets 40P01.
+// 4. A cycle that includes waits for rows or tables ends with 40P01 for one of its waiters here.
 using System.Runtime.InteropServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
@@ -27,28 +28,44 @@ public sealed class AdvisoryLocks
     private readonly Dictionary<int, Stack<(AdvisoryKey Key, LockScope Scope)>> ofTransactions = [];
     private int transactionHolds;
 
+    /// <summary>Counts the victims of invariant 4. A cycle that was found before the last one may be gone.</summary>
+    private int victims;
+
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
     /// <param name="limit">55P03 after this time; zero for no limit.</param>
-    internal void Lock(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer, TimeSpan limit, EvaluationContext context)
+    /// <param name="blockersOf">The sessions that a session waits for, by any kind of lock.</param>
+    internal void Lock(
+        AdvisoryKey key, int processId, LockScope scope, MemoryShare payer, TimeSpan limit, EvaluationContext context,
+        Func<int, IEnumerable<int>> blockersOf)
     {
-        long start = context.Time.GetTimestamp();
-        lock (gate)
+        if (TryLock(key, processId, scope, payer))
         {
-            if (Grant(key, processId, scope, payer))
-            {
-                return;
-            }
+            return;
+        }
 
-            waiting[processId] = (key, scope.Shared);
-            try
+        long start = context.Time.GetTimestamp();
+        var search = new WaitCycleSearch(processId, blockersOf);
+        try
+        {
+            BeginWaiting(key, processId, scope.Shared);
+            while (true)
             {
-                if (ClosesCircle(processId))
+                int victimsBefore = Volatile.Read(ref victims);
+                bool isDeadlocked = search.IsDeadlocked(context.Time.GetElapsedTime(start));
+                lock (gate)
                 {
-                    throw new DbException(SqlStates.DeadlockDetected, "deadlock detected", hint: "run the transaction again");
-                }
+                    if (Grant(key, processId, scope, payer))
+                    {
+                        return;
+                    }
 
-                while (!Grant(key, processId, scope, payer))
-                {
+                    if (isDeadlocked && victims == victimsBefore)
+                    {
+                        waiting.Remove(processId);
+                        victims++;
+                        throw Deadlock();
+                    }
+
                     context.ThrowIfCancelled();
                     if (limit > TimeSpan.Zero && context.Time.GetElapsedTime(start) >= limit)
                     {
@@ -58,10 +75,21 @@ public sealed class AdvisoryLocks
                     Monitor.Wait(gate, WakeMilliseconds);
                 }
             }
-            finally
+        }
+        finally
+        {
+            lock (gate)
             {
                 waiting.Remove(processId);
             }
+        }
+    }
+
+    internal bool IsWaiting(int processId)
+    {
+        lock (gate)
+        {
+            return waiting.ContainsKey(processId);
         }
     }
 
@@ -74,11 +102,11 @@ public sealed class AdvisoryLocks
     }
 
     /// <summary>Gives one lock of the session back; false when it holds none.</summary>
-    internal bool Unlock(AdvisoryKey key, int processId, bool shared)
+    internal bool Unlock(AdvisoryKey key, int processId, LockScope scope)
     {
         lock (gate)
         {
-            var hold = new Hold(processId, new LockScope(shared, OfTransaction: false));
+            var hold = new Hold(processId, scope);
             if (!held.TryGetValue(key, out Dictionary<Hold, Held>? holders) || !holders.TryGetValue(hold, out Held own))
             {
                 return false;
@@ -91,8 +119,7 @@ public sealed class AdvisoryLocks
             }
 
             Remove(key, hold);
-            ofSessions[processId].Remove((key, hold.Scope));
-            if (ofSessions[processId].Count == 0)
+            if (ofSessions.GetValueOrDefault(processId) is { } locks && locks.Remove((key, scope)) && locks.Count == 0)
             {
                 ofSessions.Remove(processId);
             }
@@ -102,21 +129,25 @@ public sealed class AdvisoryLocks
         }
     }
 
-    /// <summary>Gives back all locks of the session; those of its transaction stay.</summary>
-    internal void ReleaseSession(int processId)
+    /// <summary>Gives back all locks of the session, and returns how often each was held. Those of its transaction stay.</summary>
+    internal List<(AdvisoryKey Key, bool IsShared, int Count)> ReleaseSession(int processId)
     {
+        List<(AdvisoryKey, bool, int)> released = [];
         lock (gate)
         {
             if (ofSessions.Remove(processId, out HashSet<(AdvisoryKey Key, LockScope Scope)>? locks))
             {
                 foreach ((AdvisoryKey key, LockScope scope) in locks)
                 {
+                    released.Add((key, scope.Shared, held[key][new Hold(processId, scope)].Count));
                     Remove(key, new Hold(processId, scope));
                 }
 
                 Monitor.PulseAll(gate);
             }
         }
+
+        return released;
     }
 
     /// <summary>True if the session has a lock that outlasts its transactions.</summary>
@@ -203,6 +234,21 @@ public sealed class AdvisoryLocks
         }
     }
 
+    private static DbException Deadlock() => new(SqlStates.DeadlockDetected, "deadlock detected", hint: "run the transaction again");
+
+    private void BeginWaiting(AdvisoryKey key, int processId, bool shared)
+    {
+        lock (gate)
+        {
+            waiting[processId] = (key, shared);
+            if (ClosesCircle(processId))
+            {
+                waiting.Remove(processId);
+                throw Deadlock();
+            }
+        }
+    }
+
     private void Remove(AdvisoryKey key, Hold hold)
     {
         Dictionary<Hold, Held> holders = held[key];
@@ -250,11 +296,11 @@ public sealed class AdvisoryLocks
         }
 
         holders[hold] = new Held(count + 1, payer);
-        if (!scope.OfTransaction)
+        if (scope is { OfTransaction: false, IsOfStatement: false })
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(ofSessions, processId, out _) ??= []).Add((key, scope));
         }
-        else if (count == 0)
+        else if (scope.OfTransaction && count == 0)
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(ofTransactions, processId, out _) ??= []).Push((key, scope));
             transactionHolds++;
@@ -296,7 +342,8 @@ public sealed class AdvisoryLocks
     /// <param name="Shared">Others may hold the lock in shared mode too.</param>
     /// <param name="OfTransaction">The lock ends with the transaction.</param>
     /// <param name="Stamp">Of the transaction when it took the lock (<see cref="SessionTransaction.Stamp"/>).</param>
-    internal readonly record struct LockScope(bool Shared, bool OfTransaction, long Stamp = 0);
+    /// <param name="IsOfStatement">Only <see cref="AdvisoryJournal"/> knows the lock, and gives it back.</param>
+    internal readonly record struct LockScope(bool Shared, bool OfTransaction = false, long Stamp = 0, bool IsOfStatement = false);
 
     /// <param name="IsPair">It was given as two halves.</param>
     /// <param name="Database">Oid: each has locks of its own.</param>

@@ -94,6 +94,9 @@ public sealed record SessionEntry(int ProcessId, string User, string Database)
     /// <summary>True while it waits for a lock.</summary>
     public bool IsWaiting { get; init; }
 
+    /// <summary>What kind of lock it waits for, as <c>wait_event</c> says it.</summary>
+    public string AwaitedLock { get; init; } = "tuple";
+
     /// <summary>It is another user's: only its number, user, database and application are shown.</summary>
     public bool IsHidden { get; init; }
 
@@ -157,6 +160,9 @@ public interface ISystemAccess : ISessionCatalog
 
     /// <summary>Process ids of the sessions that a session waits for; 0 stands for a prepared transaction.</summary>
     IEnumerable<int> BlockersOf(int processId) => [];
+
+    /// <summary>The same, without a warning to the client about instances that do not answer.</summary>
+    IEnumerable<int> BlockersQuietly(int processId) => [];
 
     /// <summary>Of all databases.</summary>
     IReadOnlyCollection<PreparedTransactionEntry> PreparedTransactions => [];

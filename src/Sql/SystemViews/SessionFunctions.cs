@@ -65,7 +65,8 @@ internal static class SessionFunctions
                 {
                     ISystemAccess session = context.System();
                     session.AdvisoryLocks.Lock(
-                        Key(arguments, context), Pid(context), Scope(context), session.Memory, session.LockTimeout, context);
+                        Key(arguments, context), Pid(context), Scope(context), session.Memory, session.LockTimeout, context,
+                        session.BlockersQuietly);
                     Noted(true, arguments, context);
                     return Datum.Text("");
                 }, Volatility.Volatile);
@@ -79,7 +80,7 @@ internal static class SessionFunctions
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>
             {
-                bool wasHeld = context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), shared);
+                bool wasHeld = context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), new AdvisoryLocks.LockScope(shared));
                 return Datum.Bool(NoteAdvisory(wasHeld, -1, shared, arguments, context));
             }, Volatility.Volatile);
         }
@@ -92,7 +93,8 @@ internal static class SessionFunctions
             }
             else
             {
-                context.System().AdvisoryLocks.ReleaseSession(Pid(context));
+                context.System().AdvisoryLocks.ReleaseSession(Pid(context))
+                    .ForEach(held => context.FindFeature<AdvisoryJournal>()?.Note(held.Key, held.IsShared, -held.Count));
             }
 
             return Datum.Text("");

@@ -63,7 +63,7 @@ internal static class SessionRows
                 .Set("query_start", Time(session.QueryStart))
                 .Set("state_change", Time(session.StateChange))
                 .Set("wait_event_type", session.IsWaiting ? "Lock" : session.State == "active" ? null : "Client")
-                .Set("wait_event", session.IsWaiting ? "tuple" : session.State == "active" ? null : "ClientRead")
+                .Set("wait_event", session.IsWaiting ? session.AwaitedLock : session.State == "active" ? null : "ClientRead")
                 .Set("state", session.State)
                 .Set("backend_type", "client backend")
                 .Done();

@@ -143,3 +143,17 @@ create trigger same before update on tg_same for each row execute function suppr
 insert into tg_same values (1, 1.0), (2, 1.00), (3, null);
 update tg_same set n = {{1.0|null}} returning id;
 drop table tg_film, tg_same;
+-- the BEFORE triggers of a cascade run inside of PostgreSQL's own trigger
+CREATE TABLE depth_parent (id int PRIMARY KEY);
+CREATE TABLE depth_child (id int PRIMARY KEY REFERENCES depth_parent ON DELETE CASCADE);
+CREATE TABLE depth_log (id serial PRIMARY KEY, what text);
+CREATE FUNCTION depth_note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO depth_log (what) VALUES (tg_when || old.id || ' ' || pg_trigger_depth()); RETURN old; END $$;
+CREATE TRIGGER b BEFORE DELETE ON depth_child FOR EACH ROW EXECUTE FUNCTION depth_note();
+CREATE TRIGGER a AFTER DELETE ON depth_child FOR EACH ROW EXECUTE FUNCTION depth_note();
+INSERT INTO depth_parent VALUES (1), (2);
+INSERT INTO depth_child VALUES (1), (2);
+DELETE FROM depth_child WHERE id = 1;
+DELETE FROM depth_parent;
+SELECT what FROM depth_log ORDER BY id;
+DROP TABLE depth_child, depth_parent, depth_log;
+DROP FUNCTION depth_note;

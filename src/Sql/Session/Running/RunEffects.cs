@@ -7,22 +7,23 @@ namespace Picodata.Sql;
 /// <summary>The state of a session before one run of a statement.</summary>
 /// <param name="Stamp">Nothing earlier waits for the commit under this stamp. Null when the run calls no stored code.</param>
 /// <param name="Cursors">Each portal that has rows, with its position.</param>
-internal readonly record struct RunMark(int Settings, int Advisory, int Audited, long? Stamp, (Portal Portal, int At)[] Cursors);
+internal readonly record struct RunMark(
+    int Settings, int Advisory, int Audited, CurrentValues Drawn, long? Stamp, (Portal Portal, int At)[] Cursors);
 
 /// <summary>
 /// A statement that has waited for a lock runs again. This class takes back what the abandoned run has left in the session besides rows:
-/// settings, cursors, deferred checks and triggers, audit events, and the session's advisory locks.
+/// settings, currval and lastval, cursors, deferred checks and triggers, audit events, and the session's advisory locks.
 /// </summary>
 internal sealed class RunEffects(
     SessionTransaction transaction, SessionSettings settings, Portals portals, DeferredKeys deferred, TriggerQueue triggers,
-    AdvisoryJournal advisory)
+    SessionSequences sequences, AdvisoryJournal advisory)
 {
     /// <summary>Encloses all runs of one statement.</summary>
     public AdvisoryJournal.Scope Open() => advisory.Open();
 
-    /// <param name="callsRoutines">False: only built-in functions run, which reach nothing but settings and advisory locks.</param>
+    /// <param name="callsRoutines">False: only built-in functions run, which reach neither cursors nor deferred work.</param>
     public RunMark Mark(bool callsRoutines) => new(
-        settings.Mark, advisory.Mark, transaction.AuditMark,
+        settings.Mark, advisory.Mark, transaction.AuditMark, sequences.Current,
         !callsRoutines ? null : deferred.IsEmpty && !triggers.HasDeferred ? transaction.Stamp : transaction.NextStamp(),
         callsRoutines ? portals.Positions() : []);
 
@@ -32,6 +33,7 @@ internal sealed class RunEffects(
         settings.TakeBack(mark.Settings);
         advisory.Abandon(mark.Advisory);
         transaction.ForgetAudited(mark.Audited);
+        sequences.Current = mark.Drawn;
         if (mark.Stamp is { } stamp)
         {
             deferred.RollBack(stamp);

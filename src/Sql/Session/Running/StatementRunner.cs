@@ -375,7 +375,7 @@ internal sealed class StatementRunner(
             context.Parameters = parameters;
             context.StepLimit = limits.Of(plan, parameters).Steps;
             context.Virtual = plan.Plan.Program.ReadsComputed ? VirtualContext(plan.Catalog, current) : null;
-            StatementOutcome outcome = plan.Plan.Execute(context);
+            StatementOutcome outcome = context.IsKeyAction && plan.CallsRoutines ? Act(plan, context) : plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
                 RunningStatement.CheckHeap();
@@ -395,6 +395,9 @@ internal sealed class StatementRunner(
             effects.TakeBack(before);
         }
     }
+
+    private StatementOutcome Act(CachedPlan plan, ExecutionContext context) =>
+        evaluation.Feature<RoutineCalls>().InKeyAction(() => plan.Plan.Execute(context));
 
     /// <summary>A draw at another replicaset may wait for the home. Unless it can be made now, it needs a thread that may block.</summary>
     private ValueTask PrepareDrawsAsync(KeyedPlan keyed)

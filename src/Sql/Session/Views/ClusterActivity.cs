@@ -25,8 +25,8 @@ internal sealed class ClusterActivity(
         (Dictionary<long, DirectActivity> direct, HashSet<long> waiters) = (BySession(work), [.. work.Waits.Select(wait => wait.Waiter)]);
         (UserCatalog users, uint actor) = (transaction.Users, identity.ViewerId);
         return [.. engine.Sessions.All.Select(session => users.SeesActivityOf(actor, session.Login.UserId)
-            ? session.Activity.Describe(
-                direct.TryGetValue(session.DirectKey, out DirectActivity own) ? own : null, waiters.Contains(own.LockTicket))
+            ? WithAdvisoryWait(session.ProcessId, session.Activity.Describe(
+                direct.TryGetValue(session.DirectKey, out DirectActivity own) ? own : null, waiters.Contains(own.LockTicket)))
             : session.Activity.Describe(null, false) with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
     }
 
@@ -72,6 +72,9 @@ internal sealed class ClusterActivity(
 
     private static Dictionary<long, DirectActivity> BySession(DirectWork work) =>
         work.Clients.DistinctBy(client => client.SessionKey).ToDictionary(client => client.SessionKey);
+
+    private SessionEntry WithAdvisoryWait(int processId, SessionEntry entry) =>
+        engine.AdvisoryLocks.IsWaiting(processId) ? entry with { IsWaiting = true, AwaitedLock = "advisory" } : entry;
 
     private IReadOnlyList<long> TicketsAwaitedBy(SqlSession session)
     {

@@ -211,6 +211,14 @@ internal sealed class SystemAccess(
 
     IEnumerable<int> ISystemAccess.BlockersOf(int processId) => activity.BlockersOf(processId);
 
+    IEnumerable<int> ISystemAccess.BlockersQuietly(int processId)
+    {
+        int told = notices.Count;
+        IEnumerable<int> blockers = activity.BlockersOf(processId);
+        notices.Truncate(told);
+        return blockers;
+    }
+
     IReadOnlyCollection<PreparedTransactionEntry> ISystemAccess.PreparedTransactions
     {
         get

@@ -12,6 +12,7 @@ public sealed class RepeatedRunTests
         create table log (id serial primary key, what text);
         create table parent (id int primary key);
         create table child (id serial primary key, parent int references parent deferrable initially deferred);
+        create sequence parent_numbers start 500;
         create table posted (id serial primary key);
         create function post() returns trigger language plpgsql as 'begin insert into log (what) values (''posted''); return null; end';
         create constraint trigger post after insert on posted deferrable initially deferred for each row execute function post()
@@ -36,6 +37,10 @@ public sealed class RepeatedRunTests
     [InlineData("select 1", "perform pg_try_advisory_lock_shared(7);", Held, "(1)")]
     [InlineData("select 1", "perform pg_advisory_lock(7); perform pg_advisory_unlock(7);", Held, "(0)")]
     [InlineData("select pg_advisory_lock(7), pg_advisory_lock(7)", "perform pg_advisory_unlock(7);", Held, "(1)")]
+    [InlineData("select 1", "perform pg_advisory_unlock(7); perform pg_advisory_lock(7);", Held, "(1)")]
+    [InlineData("select pg_advisory_lock(7)", "perform pg_advisory_unlock_all(); perform pg_advisory_lock(7);", Held, "(1)")]
+    [InlineData("select setval('child_id_seq', 70), nextval('parent_numbers')", "n = lastval() + currval('child_id_seq');"
+        + "insert into log (what) values (n); perform nextval('child_id_seq');", Logged, "(570)")]
     public async Task A_trigger_takes_effect_once(string before, string body, string check, string expected)
     {
         await using SqlServer server = await StartAsync($"""
