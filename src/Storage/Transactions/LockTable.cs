@@ -88,7 +88,8 @@ internal sealed class LockTable
         }
         else
         {
-            wait = Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters, isFirst: isNext);
+            wait = Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters,
+                isNext ? 0 : PlaceInQueue(transaction, space));
         }
 
         Claims?.EndUnused(space);
@@ -329,6 +330,20 @@ internal sealed class LockTable
         }
     }
 
+    /// <summary>Frees the tables that a transaction has first locked after a number of others, except some. It does not wait.</summary>
+    public void ReleaseTablesSince(Transaction transaction, int mark, IEnumerable<uint> kept)
+    {
+        for (int i = mark; i < transaction.HeldTables.Count; i++)
+        {
+            if (transaction.HeldTables[i] is (var space, not 0 and var modes) && !kept.Contains(space.Id))
+            {
+                space.Lock.Count(modes, -1, transaction.IsBranch);
+                transaction.HeldTables[i] = (space, 0);
+                GrantTable(space);
+            }
+        }
+    }
+
     /// <summary>The only place where a table gets a holder (L4).</summary>
     private static void Grant(Transaction transaction, SpaceState space, TableLockMode mode)
     {
@@ -469,9 +484,17 @@ internal sealed class LockTable
         && (space.Lock.Waiters.Count == 0 || TableLock.IsClaim(mode) || transaction.TableModes(space) != 0
             || !IsBehindWaiters(space.Lock, TableLock.ConflictsOf(mode, transaction.IsBranch)));
 
+    /// <summary>A holder goes before the first waiter that waits for it: behind that one it would deadlock. Else -1.</summary>
+    private static int PlaceInQueue(Transaction transaction, SpaceState space)
+    {
+        int held = transaction.TableModes(space);
+        return space.Lock.Waiters.FindIndex(
+            wait => wait.Transaction != transaction && (TableLock.ConflictsOf(wait.Mode, wait.Transaction.IsBranch) & held) != 0);
+    }
+
     private bool IsClaimed(SpaceState space, TableLockMode mode) => !TableClaims.AreNeededBy(mode) || Claims?.Allow(space, mode) != false;
 
-    private Task Enqueue(LockWait wait, List<LockWait> queue, bool isFirst = false)
+    private Task Enqueue(LockWait wait, List<LockWait> queue, int place = -1)
     {
         Transaction transaction = wait.Transaction;
         if (transaction.Waiting is { } old)
@@ -485,7 +508,7 @@ internal sealed class LockTable
             StopWaiting(transaction);
         }
 
-        queue.Insert(isFirst ? 0 : queue.Count, wait);
+        queue.Insert(place < 0 ? queue.Count : Math.Min(place, queue.Count), wait);
         (transaction.Waiting, transaction.HasWaited) = (wait, true);
         if (ClosesCircle(transaction))
         {

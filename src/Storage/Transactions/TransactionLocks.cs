@@ -226,6 +226,18 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>A position for <see cref="UnlockTablesSince"/>.</summary>
+    public int TableMark => heldTables?.Count ?? 0;
+
+    /// <summary>Frees the tables that were first locked since a mark, except some. Nothing of them may have been used.</summary>
+    public void UnlockTablesSince(int mark, IEnumerable<uint> kept)
+    {
+        lock (engine.Gate)
+        {
+            engine.Locks.ReleaseTablesSince(this, mark, kept);
+        }
+    }
+
     /// <summary>Returns a task that ends with the transactions that now conflict with a mode, or null. Nobody is delayed.</summary>
     public Task? WaitForHolders(uint spaceId, TableLockMode mode)
     {

@@ -30,6 +30,8 @@ internal sealed class StatementRunner(
     StatementRights rights, StatementLimits limits, SpreadStatements spread, SessionPlans plans, TriggerQueue triggers,
     ClusterRowUpdates clusterRows, SessionSequences sequences, RunEffects effects, DirectAdmission? direct) : IStatementRunner
 {
+    private readonly PlanLocks locks = new(engine, transaction);
+
     /// <summary>Set once, after construction: the checks run their own statements through this runner.</summary>
     public IAfterWrites Checks { private get; set; } = null!;
 
@@ -250,7 +252,7 @@ internal sealed class StatementRunner(
     {
         Transaction current = BeginStatement();
         await spread.FixMomentAsync().ConfigureAwait(false);
-        Task? change = LockTables(current, plan);
+        Task? change = locks.LockTables(current, plan);
         transaction.EndStatement();
         if (change is not null)
         {
@@ -336,6 +338,7 @@ internal sealed class StatementRunner(
         using var start = new OpenStatement.Start(open);
         using AdvisoryJournal.Scope runs = effects.Open();
         ExecutionContext context = open.Context;
+        int? unusedSince = null;
         while (true)
         {
             Transaction current = BeginStatement();
@@ -352,13 +355,21 @@ internal sealed class StatementRunner(
             }
 
             rights.Admit(planned, plan);
-            if (LockTables(current, plan) is { } change)
+            if (unusedSince is { } mark)
             {
+                PlanLocks.UnlockOthers(current, plan, mark);
+            }
+
+            int held = current.TableMark;
+            if (locks.LockTables(current, plan) is { } change)
+            {
+                unusedSince ??= held;
                 transaction.RollbackStatement();
                 await work.WaitLockAsync(change).ConfigureAwait(false);
                 continue;
             }
 
+            unusedSince = null;
             if (spread.Access is not null
                 && await spread.BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
             {
@@ -420,93 +431,6 @@ internal sealed class StatementRunner(
         }
     }
 
-    /// <summary>
-    /// Locks the plan's tables against DDL until the transaction ends, and then checks that the plan still fits them. Returns null on
-    /// success. Otherwise returns what to wait for before the statement is planned again.
-    /// </summary>
-    private Task? LockTables(Transaction current, CachedPlan plan)
-    {
-        if (LockRelations(current, plan) is { } wait)
-        {
-            return wait;
-        }
-
-        if (current.HasView && transaction.Isolation == IsolationLevel.ReadCommitted && !engine.IsStandby)
-        {
-            // The snapshot was opened before the locks, to read the catalog.
-            current.RenewView();
-        }
-
-        if (current.KeepsView && plan.Catalog.SchemaVersion != engine.Database.Schema.Version)
-        {
-            RequireKnownKeys(current, plan);
-        }
-
-        if (!ReferenceEquals(plan.Catalog, transaction.Catalog) || (current.KeepsView && plan.SpreadAccesses is { IsStale: true }))
-        {
-            return Task.CompletedTask;
-        }
-
-        if (current.KeepsView)
-        {
-            OutdatedRules.Refuse(engine, plan);
-        }
-
-        return null;
-    }
-
-    private Task? LockRelations(Transaction current, CachedPlan plan)
-    {
-        IReadOnlyList<RelationAccess> accesses = plan.Bound.LockedAccesses;
-        for (int i = 0; i < accesses.Count; i++)
-        {
-            if (accesses[i].Relation is not TableDef table)
-            {
-                continue;
-            }
-
-            if (current.Schema.Space(table.SpaceId) is null)
-            {
-                return Task.CompletedTask;
-            }
-
-            // The root is locked by now. A fixed snapshot may still show a partition that was dropped from it.
-            if (table.PartitionLink is not null && current.KeepsView && engine.Database.Schema.Space(table.SpaceId) is null)
-            {
-                RequireKnownKeys(current, plan);
-            }
-
-            WriteResult result = current.LockTable(table.SpaceId, accesses[i].Writes ? TableLockMode.Write : TableLockMode.Shared);
-            if (result.Outcome == WriteOutcome.MustWait)
-            {
-                return result.Wait;
-            }
-        }
-
-        // Other replicasets lock parents in their own copies, where the row locks of this transaction would not stop them.
-        foreach (uint parent in plan.LockedParents)
-        {
-            if (current.LockTable(parent, TableLockMode.LocalRows).Wait is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>40001 when a transaction with a fixed snapshot writes a table that has gained or lost a child table since then.</summary>
-    private static void RequireKnownKeys(Transaction current, CachedPlan plan)
-    {
-        foreach (RelationAccess access in plan.Bound.AllAccesses)
-        {
-            if (access is { Writes: true, Relation: TableDef { IsSystem: false } table })
-            {
-                ForeignKeyDdl.RequireKnown(current, table);
-            }
-        }
-    }
-
     /// <summary>Prepares the context for functions and triggers. A plan that has any needs a thread that may block.</summary>
     private void PrepareCalls(CachedPlan plan, ExecutionContext context)
     {
@@ -539,7 +463,8 @@ internal sealed class StatementRunner(
         if (engine.Options.Shards is not null)
         {
             await spread.FixMomentAsync().ConfigureAwait(false);
-            while ((LockRelations(current, plan) ?? await spread.BeginSpreadAsync(context, plan, []).ConfigureAwait(false)) is { } wait)
+            while ((locks.LockRelations(current, plan)
+                ?? await spread.BeginSpreadAsync(context, plan, []).ConfigureAwait(false)) is { } wait)
             {
                 transaction.RollbackStatement();
                 await work.WaitLockAsync(wait).ConfigureAwait(false);

@@ -22,7 +22,8 @@ internal sealed class LockCommand(
         frame.Settle();
         foreach (ObjectName name in statement.Tables)
         {
-            while (TryLock(name, statement.Mode) is { } wait)
+            int mark = transaction.Ensure().TableMark;
+            while (TryLock(name, statement.Mode, mark) is { } wait)
             {
                 // NOWAIT waits for the other replicasets to confirm the lock, and for the rebalancer, but for no client.
                 await runner.WaitLockAsync(!statement.NoWait ? wait : transaction.Ensure().WaitForServerAlone(wait)
@@ -34,14 +35,17 @@ internal sealed class LockCommand(
     }
 
     /// <summary>Null when the relation is locked; else what to wait for before the next try.</summary>
-    private Task? TryLock(ObjectName name, string mode)
+    /// <param name="mark">Earlier tries have locked tables since this. The name may mean another table by now.</param>
+    private Task? TryLock(ObjectName name, string mode, int mark)
     {
         if (mode != "access share" && transaction.Storage is { KeepsView: true })
         {
             OutdatedRules.RefuseFormerRights(instance, transaction.Catalog);
         }
 
-        foreach (RelationAccess access in RelationsToLock(name))
+        RelationAccess[] accesses = [.. RelationsToLock(name)];
+        transaction.Ensure().UnlockTablesSince(mark, [.. accesses.Select(access => access.Relation).OfType<TableDef>().Select(SpaceOf)]);
+        foreach (RelationAccess access in accesses)
         {
             AccessGate gate = rights.GateOf(access);
             if (mode != "row exclusive" || !gate.May(AccessCommand.Insert, AccessObject.Of(access.Relation)))
@@ -50,8 +54,7 @@ internal sealed class LockCommand(
             }
 
             if (access.Relation is TableDef table
-                && transaction.Ensure().LockTable((table.Partition?.Root.Table ?? table).SpaceId, NamedLocks.LockModeOf(mode)).Wait
-                    is { } wait)
+                && transaction.Ensure().LockTable(SpaceOf(table), NamedLocks.LockModeOf(mode)).Wait is { } wait)
             {
                 return wait;
             }
@@ -65,6 +68,8 @@ internal sealed class LockCommand(
 
         return null;
     }
+
+    private static uint SpaceOf(TableDef table) => (table.Partition?.Root.Table ?? table).SpaceId;
 
     /// <summary>A table, or a view with all that it reads.</summary>
     private IEnumerable<RelationAccess> RelationsToLock(ObjectName name)
