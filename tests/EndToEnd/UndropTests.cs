@@ -45,6 +45,14 @@ public sealed class UndropTests : IDisposable
         await Peer.PicodataAsync(0, [.. undrop, "--table", "t"]);
         Assert.Equal(2L, await instance.ScalarAsync("SELECT count(*) FROM my_view"));
 
+        // An earlier table of that name must not come back in place of the one that a swap has dropped.
+        await instance.ScalarAsync("CREATE TABLE old AS SELECT 1 AS id; CREATE TABLE live AS SELECT 2 AS id");
+        await instance.ScalarAsync("DROP TABLE old");
+        await instance.ScalarAsync("ALTER TABLE live RENAME TO old; CREATE TABLE live (id int); DROP TABLE old");
+        await Peer.PicodataAsync(0, [.. undrop, "--table", "live", "--as", "swapped"]);
+        Assert.Equal(2, await instance.ScalarAsync("SELECT id FROM swapped"));
+        Assert.Contains("called before (live)", await Peer.PicodataAsync(1, [.. undrop, "--table", "old"]), StringComparison.Ordinal);
+
         string[] drops =
         [
             "DROP TRIGGER my_trigger ON t", "DROP FUNCTION my_function()", "DROP VIEW my_view", "DROP POLICY my_policy ON t",

@@ -25,8 +25,18 @@ internal sealed class DropSearch(IFileSystem files, string path, IReadOnlyList<s
         foreach (ArchivedChanges changes in NewestFirst())
         {
             progress($"looking for the DROP after backup {changes.Backup.Name}", 0, 100);
-            if (FindIn(changes, typed, until, cancel) is ({ } drop, var dropped))
+            if (FindIn(changes, typed, until, cancel) is ({ } drop, var gone))
             {
+                TypedObject[] dropped = [.. typed.Where(one => one.Find(gone) is not null)];
+                if (dropped.Length == 0)
+                {
+                    IEnumerable<string> names = gone.Where(one => one.Kind == CatalogKind.Table).Select(one => one.Name);
+                    throw new ConfigException(
+                        $"nothing was restored: the last DROP of {string.Join(" or ", typed)}, at LSN {drop.FirstLsn}, followed a RENAME "
+                        + $"in its transaction. Name the table as it was called before ({string.Join(", ", names)}), "
+                        + $"with --as and --before-transaction {drop.FirstLsn}");
+                }
+
                 return typed.Except(dropped).FirstOrDefault() is not { } other ? drop : throw new ConfigException(
                     $"nothing was restored: the transaction with LSN {drop.FirstLsn} dropped {dropped[0]}, but not {other}. "
                     + "Undo one DROP in each run, the last one first");
@@ -39,23 +49,25 @@ internal sealed class DropSearch(IFileSystem files, string path, IReadOnlyList<s
             + $"`picodata backup log` lists what it has{string.Concat(damage.Distinct().Select(finding => $"\n  {finding}"))}");
     }
 
-    private (ArchivedChange? Drop, TypedObject[] Dropped) FindIn(
+    /// <summary>Also returns all objects that the transaction has dropped, by the names that they had before it.</summary>
+    private (ArchivedChange? Drop, CatalogObject[] Gone) FindIn(
         ArchivedChanges changes, IReadOnlyList<TypedObject> typed, long until, CancellationToken cancel)
     {
         using ReplayedRows catalog = changes.LoadCatalog(cancel);
         var history = new CatalogHistory(catalog) { DropsOnly = true };
-        TypedObject[] dropped = [];
+        CatalogObject[] gone = [];
         changes.OtherDefinitions = transaction =>
         {
-            CatalogObject[] gone = [.. history.Follow(transaction).Where(change => change.After is null).Select(change => change.Before!)];
-            dropped = gone.Length == 0 ? [] : [.. typed.Where(one => one.Find(gone) is not null)];
+            gone = [.. history.Follow(transaction).Where(change => change.After is null).Select(change => change.Before!)];
             return [];
         };
-        (ArchivedChange?, TypedObject[]) last = (null, []);
+        (ArchivedChange?, CatalogObject[]) last = (null, []);
         foreach (ArchivedChange change in changes.Read().TakeWhile(change => change.FirstLsn <= until))
         {
             cancel.ThrowIfCancellationRequested();
-            last = dropped.Length > 0 ? (change, dropped) : last;
+            bool dropsTable = Array.Exists(gone, one => one.Kind == CatalogKind.Table);
+            bool isFound = gone.Length > 0 && typed.Any(one => one.Find(gone) is not null || (dropsTable && one.IsDroppedBy(change)));
+            last = isFound ? (change, gone) : last;
         }
 
         damage.AddRange(changes.Damage);

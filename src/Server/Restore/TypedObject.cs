@@ -1,3 +1,4 @@
+using Picodata.Backup;
 using Picodata.Sql;
 using Picodata.Sql.Commands;
 
@@ -17,6 +18,10 @@ internal sealed record TypedObject(CatalogKind Kind, string Text, string? As)
     /// <summary>The object that is meant; null when it is not among these.</summary>
     public CatalogObject? Find(IEnumerable<CatalogObject> objects) =>
         Meanings.SelectMany(name => objects.Where(one => one.Kind.Word == Kind.Word && one.Name == name)).FirstOrDefault();
+
+    /// <summary>True if a transaction has dropped a table under this name, and has not created it itself.</summary>
+    public bool IsDroppedBy(ArchivedChange change) => Kind == CatalogKind.Table
+        && Meanings.Any(name => change.Definitions.Contains($"DROP {name}") && !change.Definitions.Contains($"CREATE {name}"));
 
     /// <summary>Throws <see cref="ConfigException"/> when the catalog has no such object.</summary>
     /// <param name="moment">The point in time of the catalog, for the message.</param>

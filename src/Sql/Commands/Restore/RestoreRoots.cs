@@ -78,7 +78,8 @@ internal sealed class RestoreRoots
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and is restored only with {top.StoredName}",
-                hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it");
+                hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it. "
+                    + "For a dropped partition, give --before-transaction with the LSN of its DROP");
         }
 
         if (!roots.TryAdd(one.Oid, (one, wish)))
