@@ -17,6 +17,9 @@ internal sealed class LogWalk(
     /// <summary>True if the log goes on after the target.</summary>
     public bool IsReached => excluded is not null;
 
+    /// <summary>The marks that <see cref="Read"/> has met.</summary>
+    public IEnumerable<ClusterMark> Marks => marks.Within.Concat(marks.Beyond);
+
     /// <summary>Returns the last position of the home's log that belongs to the target.</summary>
     public PointInTime Read()
     {

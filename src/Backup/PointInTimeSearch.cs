@@ -108,10 +108,24 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     private static int MemberOf(BackedCluster[] line, Lazy<ArchiveIndex>[] logs, RecoveryTarget? wish)
     {
         int found = wish?.Time is { } time ? Array.FindIndex(line, cluster => cluster.Began is not { } began || began <= time)
-            : wish?.Name is { } name ? Math.Max(0, Array.FindIndex(logs, archive => archive.Value.Logs.Any(log => log.Point == name)))
+            : wish?.Name is { } name ? MakerOf(line, logs, name)
             : wish?.Position is { } lsn ? Array.FindIndex(line, cluster => cluster.Continues.Count == 0 || cluster.Continues[0].Lsn is not { } last || lsn > last)
             : 0;
         return found >= 0 ? found : line.Length - 1;
+    }
+
+    /// <summary>F4. Index of the cluster that has made the newest restore point of a name. Later ones may have inherited it.</summary>
+    private static int MakerOf(BackedCluster[] line, Lazy<ArchiveIndex>[] logs, string name)
+    {
+        int member = Math.Max(0, Array.FindIndex(logs, archive => archive.Value.Logs.Any(log => log.Point == name)));
+        long? start = logs[member].Value.RestorePoint(name)?.StartLsn;
+        while (member + 1 < line.Length && line[member].Continues is [{ Lsn: { } last }, ..] && start < last
+            && logs[member + 1].Value.RestorePoint(name)?.StartLsn == start)
+        {
+            member++;
+        }
+
+        return member;
     }
 
     private PointInTime Find(ShelfClusters clusters, BackedCluster[] line, Lazy<ArchiveIndex>[] logs, int member, RecoveryTarget? wish)
@@ -228,7 +242,9 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         var walk = new LogWalk(new UnsealedFiles(files, Keys), found, target, progress, cancel);
         PointInTime home = walk.Read();
         remarks.AddRange(archive.Damage);
-        found = walk.Choose(home, replicaset => ArchiveOfPart(archive.Cluster, replicaset), needsAllReplicasets);
+        found = walk.Choose(
+            home, replicaset => ArchiveOfPart(InheritedParts.ClusterOf(files, archives, archive, replicaset, walk.Marks), replicaset),
+            needsAllReplicasets);
         if (wish is null || wish == RecoveryTarget.Newest)
         {
             return found with { LeftOut = [.. found.LeftOut, .. Missing.After(home, wish is not null, passed)] };

@@ -28,7 +28,8 @@ public static class RecoveryWindow
         var source = new UnsealedFiles(files, keys ?? BackupKeys.None);
         string[] runs = [.. BackupShelf.Runs(shelved, shelf, cluster)];
         ArchiveIndex archive = ArchiveIndex.Read(source, archives, cluster, runs: runs);
-        var segments = new WindowSegments(archive, replicaset => ArchiveIndex.ReadPart(source, archives, cluster, replicaset, runs));
+        var segments = new WindowSegments(archive, replicaset => ArchiveIndex.ReadPart(
+            source, archives, InheritedParts.ClusterOf(source, archives, archive, replicaset, archive.NotedMarks()), replicaset, runs));
         ShelvedBackup[] backups = [.. leading(archive).Where(backup => !backup.Manifest!.IsPartial).OrderBy(backup => backup.Manifest!.Lsn)];
         var stretches = new List<RecoveryStretch>();
         for (int i = 0; i < backups.Length; i++)

@@ -144,12 +144,20 @@ public sealed class SettleTests : IDisposable
         await Home.ScalarAsync("ALTER TABLE t ADD COLUMN added text, DROP COLUMN dropped; ALTER TABLE typed ALTER COLUMN n TYPE text");
         InstanceProcess second = await cluster.StartAsync("i2", Places);
         await SpreadAsync(2);
+        await Home.ScalarAsync("SELECT pico_create_restore_point('spread')");
+        string[] toPoint = ["restore", "--path", cluster.Sub("backups"), "--archive", cluster.Sub("archive"), "--to-name", "spread"];
+        await UntilSaysAsync(Home, "unused", [.. toPoint, "--table", "typed", "--as", "unused", "--plan"]);
         object? uuid = await Home.ScalarAsync("SELECT value::text FROM _pico_property WHERE key = 'cluster_uuid'");
         second.Kill();
         Home.Kill();
         Home.Reconfigure([.. Places, $"--rescue={uuid!.ToString()!.Trim('"')}"]);
         await Home.StartAgainAsync();
         await UntilSaysAsync(Home, "default_2: LOST", "status");
+        await Home.ScalarAsync("SELECT pico_create_restore_point('rescued')");
+        await Peer.PicodataAsync(0, [.. toPoint, "--instance-dir", cluster.Sub("restored")]);
+        string later = await UntilSaysAsync(
+            Home, "unused", [.. toPoint[..^1], "rescued", "--table", "typed", "--as", "unused", "--plan", "--incomplete"]);
+        Assert.DoesNotContain("no archive of replicaset", later, StringComparison.Ordinal);
         string[] command = ["default_2", "--path", cluster.Sub("backups"), "--execute"];
 
         await SettleAsync(3, "typed: 1500 of 3000 buckets stay CLOSED: the type of a column was changed", command);
