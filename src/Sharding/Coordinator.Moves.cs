@@ -205,7 +205,7 @@ public sealed partial class Coordinator
         home.BeginStatement();
 
         // The readers of a partition lock only its root.
-        uint FindFirstLock() => mode == TableLockMode.Exclusive ? table.FindRoot(home) : table.SpaceId;
+        uint FindFirstLock() => mode == TableLockMode.Exclusive ? StoredLinks.RootOf(home, table.SpaceId) : table.SpaceId;
         uint first = FindFirstLock();
         await moving.LockAsync(home, first, mode, cancel).ConfigureAwait(false);
         await moving.LockAsync(home, table.SpaceId, mode, cancel).ConfigureAwait(false);

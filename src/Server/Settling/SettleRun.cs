@@ -56,8 +56,11 @@ internal sealed class SettleRun(
 
     private static string Title(FillShare share) => $"{share.Table.Name}: {share.Buckets.Count} of {share.Table.BucketCount} buckets";
 
-    private static string Unfit(FillShare share) =>
-        share.Unfit == 0 ? "" : $"; {share.Unfit} more are LEFT OUT: they violate a NOT NULL or a unique key that was added later";
+    private static string Caveats(FillShare share) =>
+        (share.Unfit == 0 ? "" : $"; {share.Unfit} more are LEFT OUT: they violate a NOT NULL or a unique key that was added later")
+        + (share is { IsAttachedSince: true, Rows: > 0 }
+            ? "; WARNING: it was attached later, and the rows are not checked against its bounds: DETACH and ATTACH it afterwards"
+            : "");
 
     private bool IsOpened(FillShare share) => share.Obstacle is null || wish.GivesUp;
 
@@ -91,8 +94,8 @@ internal sealed class SettleRun(
     {
         { Obstacle: { } obstacle } => $"{Title(share)} {(wish.GivesUp ? "are GIVEN UP" : "stay CLOSED")}: {obstacle}",
         { IsEarlier: true } when earlier is { } time =>
-            $"{Title(share)} are filled with {share.Rows} rows that other replicasets had at {RecoveryTarget.Format(time)}{Unfit(share)}",
-        _ => $"{Title(share)} are filled with {share.Rows} rows{Unfit(share)}",
+            $"{Title(share)} are filled with {share.Rows} rows that other replicasets had at {RecoveryTarget.Format(time)}{Caveats(share)}",
+        _ => $"{Title(share)} are filled with {share.Rows} rows{Caveats(share)}",
     };
 
     /// <summary>False when buckets stay closed. A table that the cluster refuses does not hold up the others.</summary>
@@ -106,7 +109,7 @@ internal sealed class SettleRun(
             try
             {
                 await FillAsync(share, share.Obstacle is null ? plan!.RowsOf(share) : []);
-                opened.Add($"{Title(share)}, {(share.Obstacle is null ? $"{share.Rows} rows{Unfit(share)}" : "given up")}");
+                opened.Add($"{Title(share)}, {(share.Obstacle is null ? $"{share.Rows} rows{Caveats(share)}" : "given up")}");
             }
             catch (PeerException refused) when (refused.Failure == PeerFailure.Refused)
             {

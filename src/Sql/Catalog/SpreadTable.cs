@@ -52,28 +52,6 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
         return places.Contains(-1) ? null : places;
     }
 
-    /// <summary>
-    /// The space whose lock the table's readers hold, by the newest committed rows: the root of its tree of partitions, or else itself.
-    /// </summary>
-    public uint FindRoot(Transaction transaction)
-    {
-        uint space = SpaceId;
-        while (transaction.TryGetLatest(SystemSpaces.Schema, SystemSpaces.SchemaKey(TableExtras.Key(space)), out ReadOnlySpan<byte> row))
-        {
-            var reader = new MsgPackReader(row);
-            reader.ReadArrayHead();
-            reader.Skip();
-            if (TableExtras.Read(ref reader).PartitionLink is not { } link)
-            {
-                break;
-            }
-
-            space = link.ParentSpace;
-        }
-
-        return space;
-    }
-
     /// <summary>True when both tables are placed at one replicaset, or both are spread over one tier.</summary>
     internal bool HasPlacesOf(SpreadTable other) => Replicaset == other.Replicaset && (Replicaset is not null || Tier == other.Tier);
 

@@ -67,6 +67,25 @@ public sealed class TableShapeTests
         Assert.Equal(unfit, string.Join(' ', refused));
     }
 
+    [Theory]
+    [InlineData("", "alter table p attach partition t for values in (1)", true)]
+    [InlineData("alter table p attach partition t for values in (1)", "create table u partition of p for values in (2)", false)]
+    [InlineData("alter table p attach partition t for values in (1)", "alter table p detach partition t", false)]
+    [InlineData("alter table p attach partition t for values in (1)", "alter table top attach partition p for values in (1)", true)]
+    public async Task New_bounds_are_noticed(string before, string change, bool expected)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync("create table t (id int primary key)");
+        uint space = places.Bench.Engine.SpreadTables.Single().SpaceId;
+        await client.RunAsync($"create table p (like t) partition by list (id); create table top (like t) partition by list (id);{before}");
+        TableShape earlier = ShapeOf(places, space);
+
+        await client.RunAsync(change);
+
+        Assert.Equal(expected, ShapeOf(places, space).IsAttachedSince(earlier));
+    }
+
     /// <summary>The shape as the command gets it, through a message.</summary>
     private static TableShape ShapeOf(SpreadPlaces places, uint space)
     {
