@@ -36,7 +36,7 @@ internal sealed class SpreadAccesses
         planned = Array.ConvertAll(uses, StateOf);
     }
 
-    /// <summary>True when tables were spread, brought home or dropped since the plan was made. Its fragments may not fit any more.</summary>
+    /// <summary>True when tables were spread, brought home or dropped since the plan was made. Its fragments may not fit.</summary>
     public bool IsStale
     {
         get

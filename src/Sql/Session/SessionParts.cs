@@ -31,7 +31,7 @@ internal sealed class SessionParts
         var advisory = new AdvisoryJournal(core.Engine.AdvisoryLocks, core.Login.ProcessId, core.Share);
         core.Evaluation.SetFeature(advisory);
         var effects = new RunEffects(core.Transaction, core.Settings, Portals, core.Deferred, triggers, core.Sequences, advisory);
-        Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,
+        Runner = new StatementRunner(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Clock,
             core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Sequences,
             effects, core.Direct);
         var keyRows = new KeyRows(core.Engine, core.Transaction, core.Evaluation, core.Work, Spread, Plans, Runner, core.Direct);

@@ -80,7 +80,7 @@ internal static class SessionFunctions
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>
             {
-                bool wasHeld = context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), new AdvisoryLocks.LockScope(shared));
+                bool wasHeld = context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), new(shared));
                 return Datum.Bool(NoteAdvisory(wasHeld, -1, shared, arguments, context));
             }, Volatility.Volatile);
         }

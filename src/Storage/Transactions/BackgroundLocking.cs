@@ -11,7 +11,7 @@ public static class BackgroundLocking
     public static Transaction BeginInBackground(this Database database)
     {
         Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        transaction.BackgroundEnd = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        transaction.HeldRows.BackgroundEnd = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return transaction;
     }
 

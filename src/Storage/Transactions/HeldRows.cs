@@ -31,6 +31,9 @@ internal sealed class HeldRows
     /// <summary>See <see cref="RemoteLocking.NoteEndElsewhere"/>.</summary>
     public bool EndElsewhere { get; set; }
 
+    /// <summary>Completes when all locks are freed. Null except for <see cref="BackgroundLocking"/>.</summary>
+    public TaskCompletionSource? BackgroundEnd { get; set; }
+
     /// <summary>False for a private step.</summary>
     /// <param name="before">The mode that the transaction held until this step.</param>
     public bool IsListed(int position, out LockKey key, out RowLockMode before)

@@ -28,8 +28,8 @@ public sealed unsafe partial class Transaction
     /// <summary>Its coordinator holds its table locks too, so the home's claims neither stop it nor wait for it.</summary>
     internal bool IsBranch { get; set; }
 
-    /// <summary>Completes when the locks are freed. Null except for <see cref="BackgroundLocking"/>.</summary>
-    internal TaskCompletionSource? BackgroundEnd { get; set; }
+    /// <inheritdoc cref="HeldRows.BackgroundEnd"/>
+    internal TaskCompletionSource? BackgroundEnd => heldRows?.BackgroundEnd;
 
     public RowLockUse RowLockUse { get; set; }
 

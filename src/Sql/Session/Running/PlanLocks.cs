@@ -11,11 +11,21 @@ internal sealed class PlanLocks(SqlEngine engine, SessionTransaction transaction
     /// <summary>The table that was last found dropped. A statement that cannot get a newer catalog finds it again.</summary>
     private uint dropped;
 
-    /// <summary>Frees what earlier plans of a statement have locked since a mark. Their names may mean other tables by now.</summary>
-    public static void UnlockOthers(Transaction current, CachedPlan plan, int mark) => current.UnlockTablesSince(
-        mark,
-        plan.Bound.LockedAccesses.Select(access => access.Relation).OfType<TableDef>().Select(table => table.SpaceId)
-            .Concat(plan.LockedParents).ToHashSet());
+    /// <summary>As <see cref="LockTables"/>, but frees what only earlier plans have locked: a name may mean another table.</summary>
+    /// <param name="unusedSince">Where the locks begin that no run has used. Null before the statement's first attempt.</param>
+    public Task? LockForRun(Transaction current, CachedPlan plan, ref int? unusedSince)
+    {
+        if (unusedSince is { } mark)
+        {
+            IEnumerable<TableDef> tables = plan.Bound.LockedAccesses.Select(access => access.Relation).OfType<TableDef>();
+            current.UnlockTablesSince(mark, tables.Select(table => table.SpaceId).Concat(plan.LockedParents).ToHashSet());
+        }
+
+        int held = current.TableMark;
+        Task? change = LockTables(current, plan);
+        unusedSince = change is null ? null : unusedSince ?? held;
+        return change;
+    }
 
     /// <summary>
     /// Locks the plan's tables against DDL until the transaction ends, and then checks that the plan still fits them. Returns null on

@@ -25,7 +25,7 @@ internal interface IAfterWrites
 /// <see cref="Resumed{T}"/>, so a caller cannot reach the rows without moving to the thread that may pull them.
 /// </summary>
 internal sealed class StatementRunner(
-    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
+    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation,
     SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementFrame frame, StatementThreads threads,
     StatementRights rights, StatementLimits limits, SpreadStatements spread, SessionPlans plans, TriggerQueue triggers,
     ClusterRowUpdates clusterRows, SessionSequences sequences, RunEffects effects, DirectAdmission? direct) : IStatementRunner
@@ -316,12 +316,12 @@ internal sealed class StatementRunner(
 
     public VirtualScanContext VirtualContext(CatalogState catalog, Transaction current) => new()
     {
-        Now = settings.Types.TransactionTimestamp,
+        Now = evaluation.Types.TransactionTimestamp,
         Catalog = catalog.Catalog,
         Transaction = current,
         Session = evaluation.Feature<ISystemAccess>(),
         UserName = rights.Actor.Name,
-        DatabaseName = login.Options.Database,
+        DatabaseName = evaluation.Session!.Database,
         Cancel = work.Token,
     };
 
@@ -355,21 +355,13 @@ internal sealed class StatementRunner(
             }
 
             rights.Admit(planned, plan);
-            if (unusedSince is { } mark)
+            if (locks.LockForRun(current, plan, ref unusedSince) is { } change)
             {
-                PlanLocks.UnlockOthers(current, plan, mark);
-            }
-
-            int held = current.TableMark;
-            if (locks.LockTables(current, plan) is { } change)
-            {
-                unusedSince ??= held;
                 transaction.RollbackStatement();
                 await work.WaitLockAsync(change).ConfigureAwait(false);
                 continue;
             }
 
-            unusedSince = null;
             if (spread.Access is not null
                 && await spread.BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
             {
