@@ -9,44 +9,41 @@ namespace Picodata.Sql.SystemViews;
 /// </summary>
 internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, MemoryShare share)
 {
-    private const int BytesOfStep = 64;
-
-    private readonly List<(SessionLock Lock, int Change)> steps = [];
-
     /// <summary>The locks of abandoned runs. Those of the innermost statement come last.</summary>
     private readonly List<SessionLock> surplus = [];
 
-    private int openStatements;
-    private long taken;
+    /// <summary>By how much the innermost statement has changed the count of each lock. It has no zeros, so loops do not grow it.</summary>
+    private Dictionary<SessionLock, int>? changes;
 
-    public int Mark => steps.Count;
+    private int openStatements;
 
     /// <summary>Begins a statement that may run again.</summary>
     public Scope Open()
     {
-        openStatements++;
-        return new Scope(this, surplus.Count);
+        var scope = new Scope(this, changes, surplus.Count);
+        (changes, openStatements) = (null, openStatements + 1);
+        return scope;
     }
 
-    /// <summary>Throws 53200 when the session has no memory for the note.</summary>
     /// <param name="change">How often the lock was taken; negative if it was given back.</param>
     public void Note(AdvisoryLocks.AdvisoryKey key, bool isShared, int change)
     {
         if (openStatements > 0)
         {
-            share.Take(BytesOfStep);
-            taken += BytesOfStep;
-            steps.Add((new SessionLock(key, isShared), change));
+            var held = new SessionLock(key, isShared);
+            changes ??= [];
+            if (change + (changes.Remove(held, out int earlier) ? earlier : 0) is not 0 and var sum)
+            {
+                changes.Add(held, sum);
+            }
         }
     }
 
-    /// <summary>The run that began at a mark is abandoned. What it has given back is taken again, unless another session has it.</summary>
-    public void Abandon(int mark)
+    /// <summary>The innermost statement runs again. What it has given back is taken again, unless another session has it.</summary>
+    public void Abandon()
     {
-        KeyValuePair<SessionLock, int>[] changes =
-            [.. steps.Skip(mark).AggregateBy(step => step.Lock, 0, (sum, step) => sum + step.Change)];
-        steps.RemoveRange(mark, steps.Count - mark);
-        foreach ((SessionLock held, int change) in changes)
+        (Dictionary<SessionLock, int> undone, changes) = (changes ?? [], null);
+        foreach ((SessionLock held, int change) in undone)
         {
             var scope = new AdvisoryLocks.LockScope(held.IsShared);
             if (change > 0 && locks.TryLock(held.Key, processId, scope with { IsOfStatement = true }, share))
@@ -61,7 +58,7 @@ internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, Memory
         }
     }
 
-    private void Close(int kept)
+    private void Close(Dictionary<SessionLock, int>? outer, int kept)
     {
         while (surplus.Count > kept)
         {
@@ -69,19 +66,22 @@ internal sealed class AdvisoryJournal(AdvisoryLocks locks, int processId, Memory
             surplus.RemoveAt(surplus.Count - 1);
         }
 
-        if (--openStatements == 0 && taken > 0)
+        (Dictionary<SessionLock, int>? own, changes, openStatements) = (changes, outer, openStatements - 1);
+        if (own is not null)
         {
-            steps.Clear();
-            steps.Capacity = surplus.Capacity = 0;
-            share.GiveBack(taken);
-            taken = 0;
+            foreach ((SessionLock held, int change) in own)
+            {
+                Note(held.Key, held.IsShared, change);
+            }
+
+            surplus.TrimExcess();
         }
     }
 
-    public readonly struct Scope(AdvisoryJournal journal, int kept) : IDisposable
+    public readonly struct Scope(AdvisoryJournal journal, Dictionary<SessionLock, int>? outer, int kept) : IDisposable
     {
-        public void Dispose() => journal.Close(kept);
+        public void Dispose() => journal.Close(outer, kept);
     }
 
-    private readonly record struct SessionLock(AdvisoryLocks.AdvisoryKey Key, bool IsShared);
+    public readonly record struct SessionLock(AdvisoryLocks.AdvisoryKey Key, bool IsShared);
 }

@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// <param name="Stamp">Nothing earlier waits for the commit under this stamp. Null when the run calls no stored code.</param>
 /// <param name="Cursors">Each portal that has rows, with its position.</param>
 internal readonly record struct RunMark(
-    int Settings, int Advisory, int Audited, CurrentValues Drawn, long? Stamp, (Portal Portal, int At)[] Cursors);
+    int Settings, int Audited, CurrentValues Drawn, long? Stamp, (Portal Portal, int At)[] Cursors);
 
 /// <summary>
 /// A statement that has waited for a lock runs again. This class takes back what the abandoned run has left in the session besides rows:
@@ -23,7 +23,7 @@ internal sealed class RunEffects(
 
     /// <param name="callsRoutines">False: only built-in functions run, which reach neither cursors nor deferred work.</param>
     public RunMark Mark(bool callsRoutines) => new(
-        settings.Mark, advisory.Mark, transaction.AuditMark, sequences.Current,
+        settings.Mark, transaction.AuditMark, sequences.Current,
         !callsRoutines ? null : deferred.IsEmpty && !triggers.HasDeferred ? transaction.Stamp : transaction.NextStamp(),
         callsRoutines ? portals.Positions() : []);
 
@@ -31,7 +31,7 @@ internal sealed class RunEffects(
     public void TakeBack(in RunMark mark)
     {
         settings.TakeBack(mark.Settings);
-        advisory.Abandon(mark.Advisory);
+        advisory.Abandon();
         transaction.ForgetAudited(mark.Audited);
         sequences.Current = mark.Drawn;
         if (mark.Stamp is { } stamp)

@@ -134,10 +134,14 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         ? [.. byName.Values.Where(portal => portal.Kept is not null).Select(portal => (portal, portal.At))]
         : [];
 
-    /// <summary>Closes the cursors that were opened since <see cref="Positions"/>, and moves the others back.</summary>
+    /// <summary>
+    /// Closes the cursors that were opened since <see cref="Positions"/>, and moves the others back. A closed cursor cannot come back, so
+    /// one that has taken its name stays.
+    /// </summary>
     public void ReturnTo((Portal Portal, int At)[] positions)
     {
-        foreach (Portal portal in byName.Values.Where(portal => portal.IsCursor).Except(positions.Select(one => one.Portal)).ToArray())
+        IEnumerable<string> earlier = positions.Select(one => one.Portal.Name);
+        foreach (Portal portal in byName.Values.Where(portal => portal.IsCursor).ExceptBy(earlier, portal => portal.Name).ToArray())
         {
             Close(portal.Name);
         }

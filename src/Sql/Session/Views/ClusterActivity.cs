@@ -70,6 +70,16 @@ internal sealed class ClusterActivity(
             .Distinct().Order();
     }
 
+    /// <summary>The same for the search of deadlocks. A wait may be long, so an instance that was silent is asked again.</summary>
+    public IEnumerable<int> BlockersQuietly(int processId)
+    {
+        asked = engine.Time.GetElapsedTime(asked.At) < Freshness ? asked : default;
+        int told = notices.Count;
+        IEnumerable<int> blockers = BlockersOf(processId);
+        notices.Truncate(told);
+        return blockers;
+    }
+
     private static Dictionary<long, DirectActivity> BySession(DirectWork work) =>
         work.Clients.DistinctBy(client => client.SessionKey).ToDictionary(client => client.SessionKey);
 

@@ -211,13 +211,7 @@ internal sealed class SystemAccess(
 
     IEnumerable<int> ISystemAccess.BlockersOf(int processId) => activity.BlockersOf(processId);
 
-    IEnumerable<int> ISystemAccess.BlockersQuietly(int processId)
-    {
-        int told = notices.Count;
-        IEnumerable<int> blockers = activity.BlockersOf(processId);
-        notices.Truncate(told);
-        return blockers;
-    }
+    IEnumerable<int> ISystemAccess.BlockersQuietly(int processId) => activity.BlockersQuietly(processId);
 
     IReadOnlyCollection<PreparedTransactionEntry> ISystemAccess.PreparedTransactions
     {

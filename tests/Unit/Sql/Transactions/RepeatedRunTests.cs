@@ -33,6 +33,7 @@ public sealed class RepeatedRunTests
         + "update child set parent = -1;", "select parent from child", "(-1)")]
     [InlineData("select 1", "open c for select 1;", "select 'no error'", "(no error)")]
     [InlineData("declare c cursor for select generate_series(1, 5)", "fetch c into n; insert into log (what) values (n);", Logged, "(1)")]
+    [InlineData("declare c cursor for select 1", "close c; open c for select 2;", "select 'no error'", "(no error)")]
     [InlineData("select 1", "perform pg_advisory_lock(7);", $"select pg_advisory_unlock(7); {Held}", "(0)")]
     [InlineData("select 1", "perform pg_try_advisory_lock_shared(7);", Held, "(1)")]
     [InlineData("select 1", "perform pg_advisory_lock(7); perform pg_advisory_unlock(7);", Held, "(0)")]
@@ -70,6 +71,25 @@ public sealed class RepeatedRunTests
 
         Assert.Equal("(2,t,t)", await client.RunAsync("select max(v), pg_advisory_unlock(1), pg_advisory_unlock(2) from t"));
         Assert.Equal("(0)", await client.RunAsync(Held));
+    }
+
+    [Fact]
+    public async Task Each_sequence_keeps_its_current_value_in_any_order_of_draws()
+    {
+        await using SqlServer server = await StartAsync("create sequence a; create sequence b; create sequence c; create sequence d");
+        await using SqlClient client = server.Connect();
+        await client.RunAsync("select nextval('a'), nextval('b'), nextval('c'), nextval('d')");
+        (long[] expected, var random) = (new long[] { 1, 1, 1, 1 }, new Random(1));
+        for (int draw = 0; draw < 60; draw++)
+        {
+            int one = random.Next(4);
+            await client.RunAsync($"select nextval('{"abcd"[one]}')");
+            expected[one]++;
+
+            Assert.Equal(
+                $"({string.Join(',', expected)},{expected[one]})",
+                await client.RunAsync("select currval('a'), currval('b'), currval('c'), currval('d'), lastval()"));
+        }
     }
 
     [Fact]
