@@ -15,7 +15,12 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     /// <summary>Those of a cluster from a moment on; null when no backup of a shelf leads to any.</summary>
     public static ArchivedChanges? Of(IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelfClusters clusters, BackedCluster cluster, DateTimeOffset from, BackupKeys keys)
     {
-        IReadOnlyList<ShelvedBackup> leading = clusters.LeadingTo(cluster, ArchiveIndex.Read(new UnsealedFiles(files, BackupKeys.None), archives, cluster.Uuid));
+        ArchiveIndex log = ArchiveIndex.Read(new UnsealedFiles(files, BackupKeys.None), archives, cluster.Uuid);
+        IReadOnlyList<ShelvedBackup> leading = clusters.LeadingTo(cluster, log);
+
+        // A recovery may have replaced the home's logs by a snapshot. The former cluster's backups then lead to none of the new commits.
+        bool IsFollowed(BackupManifest one) => one.ClusterUuid == cluster.Uuid || log.After(one.Place) is not null;
+        leading = leading.Where(backup => IsFollowed(backup.Manifest!)).ToArray() is [_, ..] followed ? followed : leading;
         return (leading.FirstOrDefault(backup => backup.Manifest!.Moment <= from) ?? leading.LastOrDefault()) is { } begin
             ? After(files, shelf, archives, begin, cluster, keys)
             : null;
@@ -44,6 +49,9 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     /// <summary>What could not be read, one finding a line; complete when all was given.</summary>
     public IReadOnlyList<string> Damage { get; private set; } = [];
 
+    /// <summary>True when all was given, and the archive has later transactions that the backup does not lead to.</summary>
+    internal bool HasGap { get; private set; }
+
     /// <summary>Whose log it is, where that is another cluster, which goes on from the backup's.</summary>
     public Guid Cluster { get; init; } = backup.ClusterUuid;
 
@@ -66,10 +74,13 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     internal IEnumerable<ArchivedChange> ReadWithMarks()
     {
         ArchiveIndex archive = ArchiveIndex.Read(source, archives, Cluster);
+        long end = archive.End;
         using var cursor = new ArchiveCursor(source, archive, backup.Place);
         while (Next(cursor) is { } change)
             yield return change;
-        Damage = archive.Damage;
+        HasGap = cursor.Place.Lsn < end;
+        string gap = $"the transactions after LSN {cursor.Place.Lsn}: the archive has a gap there. Those after a later backup need --from";
+        Damage = HasGap ? [.. archive.Damage, gap] : archive.Damage;
     }
 
     /// <summary>What a transaction of any replicaset did to the rows of tables.</summary>

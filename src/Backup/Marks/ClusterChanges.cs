@@ -21,6 +21,8 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
     /// <summary>What could not be read, one finding a line. Complete when all entries were given.</summary>
     public IReadOnlyList<string> Damage => [.. home.Damage, .. parts.Values.SelectMany(part => part.Findings())];
 
+    private ArchiveIndex HomeLog => field ??= ArchiveIndex.Read(source, archives, home.Cluster);
+
     public IEnumerable<ArchivedChange> Read()
     {
         try
@@ -40,7 +42,9 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
                 }
             }
 
-            foreach (ArchivedChange done in Join([.. waiting, .. parts.Values.SelectMany(part => Read(part, long.MaxValue, last + 1))]))
+            // After a gap, the later commits of other replicasets would get an LSN from long before them.
+            IEnumerable<ArchivedChange> unmarked = home.HasGap ? [] : parts.Values.SelectMany(part => Read(part, long.MaxValue, last + 1));
+            foreach (ArchivedChange done in Join([.. waiting, .. unmarked]))
             {
                 yield return done;
             }
@@ -101,7 +105,8 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
     {
         if (!parts.TryGetValue(marked.Uuid, out Part? part))
         {
-            ArchiveIndex archive = ArchiveIndex.ReadPart(source, archives, home.Cluster, marked.Uuid);
+            Guid cluster = InheritedParts.ClusterOf(source, archives, HomeLog, marked.Uuid, HomeLog.NotedMarks());
+            ArchiveIndex archive = ArchiveIndex.ReadPart(source, archives, cluster, marked.Uuid);
             LogPlace start = home.Backup.PartOf(marked.Uuid)?.Place ?? default;
             parts[marked.Uuid] = part = new Part(marked.Replicaset, archive, new ArchiveCursor(source, archive, start));
         }

@@ -74,6 +74,21 @@ public sealed class LeftOutTests
         Assert.Contains($"{last}", Assert.Single(less.LeftOut), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_list_of_changes_says_where_a_gap_has_ended_it()
+    {
+        await using ArchivedHistory history = await BeginAsync();
+        BackupManifest oldest = BackupShelf.List(history.Disk, ArchivedHistory.Shelf)[0].Manifest!;
+        var changes = new ArchivedChanges(history.Disk, oldest, [history.Archive]);
+        Assert.Equal(history.Moments[^1].LastLsn, changes.Read().Last().LastLsn);
+        Assert.Empty(changes.Damage);
+
+        await BreakAsync(history, "a log is missing");
+
+        long last = changes.Read().LastOrDefault()?.LastLsn ?? oldest.Lsn;
+        Assert.Contains($"after LSN {last}: the archive has a gap", changes.Damage[^1], StringComparison.Ordinal);
+    }
+
     /// <summary>Nobody has written anything for hours: a time behind the last commit is that moment, as long as the archive proves it.</summary>
     [Theory]
     [InlineData(true)]
