@@ -49,7 +49,7 @@ public sealed class ProcessLimitTests : IDisposable
 
     /// <summary>Each statement is small by itself, and waits for a lock while it holds its memory.</summary>
     [Theory]
-    [InlineData(150, "SELECT r(900)")]
+    [InlineData(340, "SELECT r(400)")] // Frames depend on the JIT's tier: from 487 to over 990 of these calls fit a stack.
     [InlineData(600, "SELECT length(concat(repeat('x', 450000) || random(), repeat('y', 450000) || random(), r(0)))")]
     public async Task The_stacks_and_values_of_many_sessions_stay_under_the_memory_limit(int sessions, string sql)
     {
