@@ -307,7 +307,7 @@ internal sealed class StatementRunner(
         }
     }
 
-    public IAttempts OpenAttempts() => new RunEffects.Attempts(effects);
+    public IAttempts OpenAttempts() => effects.Open();
 
     public Resumed<ReadOnlyMemory<byte>> ReadAsync(ICommandOutput output) => new(ReceiveAsync(output), threads);
 
@@ -336,7 +336,7 @@ internal sealed class StatementRunner(
         }
 
         using var start = new OpenStatement.Start(open);
-        using AdvisoryJournal.Scope runs = effects.Open();
+        using IAttempts runs = effects.Open();
         ExecutionContext context = open.Context;
         int? unusedSince = null;
         while (true)
@@ -373,9 +373,9 @@ internal sealed class StatementRunner(
             PrepareCalls(plan, context);
             await (direct is not null && plan.Keyed!.Draws ? PrepareDrawsAsync(plan.Keyed) : default).ConfigureAwait(false);
             await threads.ReachRows;
-            (int told, RunMark before) = (notices.Count, effects.Mark(plan.CallsRoutines));
-            context.Transaction = current;
-            context.Parameters = parameters;
+            int told = notices.Count;
+            effects.Mark(plan.CallsRoutines);
+            (context.Transaction, context.Parameters) = (current, parameters);
             context.StepLimit = limits.Of(plan, parameters).Steps;
             context.Virtual = plan.Plan.Program.ReadsComputed ? VirtualContext(plan.Catalog, current) : null;
             StatementOutcome outcome = context.IsKeyAction && plan.CallsRoutines ? Act(plan, context) : plan.Plan.Execute(context);
@@ -395,7 +395,7 @@ internal sealed class StatementRunner(
 
             TakeBackRun(plan, told);
             await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
-            effects.TakeBack(before);
+            effects.TakeBack();
         }
     }
 
