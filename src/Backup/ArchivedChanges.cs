@@ -49,7 +49,7 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     /// <summary>What could not be read, one finding a line; complete when all was given.</summary>
     public IReadOnlyList<string> Damage { get; private set; } = [];
 
-    /// <summary>True when all was given, and the archive has later transactions that the backup does not lead to.</summary>
+    /// <summary>True if reading has stopped at a gap, with later transactions in the archive. Set when the reading ends.</summary>
     internal bool HasGap { get; private set; }
 
     /// <summary>Whose log it is, where that is another cluster, which goes on from the backup's.</summary>

@@ -4,8 +4,8 @@ using Picodata.Storage;
 namespace Picodata.Backup;
 
 /// <summary>
-/// A rescued home archives its inherited log again, under the new cluster's UUID. The replicasets that its old marks name were left
-/// behind, and their logs are only in the former cluster's archive.
+/// A rescued home archives its inherited log again, under the new cluster's UUID. The replicasets that its old marks name are not
+/// members of the new cluster, so their logs are only in the former cluster's archive.
 /// </summary>
 internal static class InheritedParts
 {

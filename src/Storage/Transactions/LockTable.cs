@@ -484,7 +484,10 @@ internal sealed class LockTable
         && (space.Lock.Waiters.Count == 0 || TableLock.IsClaim(mode) || transaction.TableModes(space) != 0
             || !IsBehindWaiters(space.Lock, TableLock.ConflictsOf(mode, transaction.IsBranch)));
 
-    /// <summary>A holder goes before the first waiter that waits for it: behind that one it would deadlock. Else -1.</summary>
+    /// <summary>
+    /// Returns the index of the first waiter that the transaction's own locks block, or -1 if there is none. The transaction must be
+    /// queued before that waiter, or the two would deadlock.
+    /// </summary>
     private static int PlaceInQueue(Transaction transaction, SpaceState space)
     {
         int held = transaction.TableModes(space);
