@@ -22,20 +22,11 @@ public sealed partial class Branch
     {
         lock (reign.Commits.Turn)
         {
-            adopting = reign.Blocks.EnterWithAtLeast(block, statements) ?? throw LostBlock();
-        }
-
-        // The home is going to repeat a statement that the client has not heard of.
-#if PLANTED_BUGS
-        if (!PlantedBugs.ForgetsUnansweredStatement)
-#endif
-        {
-            adopting.TakeBackTo(statements);
+            adopting = reign.Blocks.EnterWithAtLeast(block, statements) ?? throw OpenBlocks.Lost();
         }
 
         transaction.Dispose();
-        transaction = adopting.Transaction;
-        transaction.Ticket = 0;
+        transaction = adopting.BeginAdoption(statements).Transaction;
         firstSavepoints = [new(), .. savepoints.Select(adopting.MarkAfter)];
         var stages = new List<AdoptedStage>();
         TransactionMark earlier = adopting.MarkAfter(0);
@@ -53,7 +44,8 @@ public sealed partial class Branch
     public ValueTask ConfirmAdoptionAsync()
     {
         (DirectBlock? block, adopting) = (adopting, null);
-        return block?.Confirm() == false ? throw LostBlock() : default;
+        block?.ConfirmAdoption();
+        return default;
     }
 
     public ValueTask JoinAsync(Guid block, int statements)
@@ -79,10 +71,4 @@ public sealed partial class Branch
 
     private static DbException Unavailable() =>
         new(SqlStates.ConnectionFailure, "the replicaset cannot take part in the statement without the home replicaset now");
-
-    private static DbException LostBlock() => new(
-        SqlStates.SerializationFailure,
-        "the replicaset that ran the transaction has aborted it",
-        "an instance or a connection between instances has failed, or has stalled for about a second",
-        "run the transaction again");
 }

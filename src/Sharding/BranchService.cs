@@ -35,7 +35,16 @@ public sealed class BranchService : IAsyncDisposable
     public BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, OwnerPeers? peers, TimeProvider time, ILogger log)
     {
         (this.cluster, this.waitDefinitions, this.log, reign) = (cluster, waitDefinitions, log, new OwnerReign(database, peers, time, log));
-        direct = peers?.FailoverTime > TimeSpan.Zero ? new DirectRows(reign, peers, cluster, log) : null;
+        direct = peers?.FailoverTime > TimeSpan.Zero
+            ? new DirectRows(reign, new RemoteHome(reign, peers, cluster, log), peers, cluster, log)
+            : null;
+    }
+
+    /// <summary>At the home, which serves only the branches of direct statements.</summary>
+    internal BranchService(Coordinator home, Guid cluster, OwnerPeers peers, ILogger log)
+    {
+        (this.cluster, waitDefinitions, this.log, reign) = (cluster, static (_, _) => default, log, new OwnerReign(home, peers, log));
+        direct = new DirectRows(reign, new LocalHome(home), peers, cluster, log);
     }
 
     /// <summary>The rows here, for direct statements; null without leases.</summary>
@@ -111,6 +120,8 @@ public sealed class BranchService : IAsyncDisposable
                 visits.Add(visit);
                 return Task.CompletedTask;
             }
+            if (direct is { IsHome: true })
+                throw new PeerException(PeerFailure.Refused, "the instance is the primary of the home replicaset");
             if (LaterTerm(asked.Term) is { } later)
                 throw Older(asked, later);
             bool isLater = known is null || asked.IsLaterThan(known);

@@ -118,7 +118,7 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
 
     internal Database Database { get; }
 
-    /// <summary>Name of the home replicaset.</summary>
+    /// <inheritdoc/>
     public string Home { get; }
 
     /// <summary>Logs the cluster's points in time.</summary>
@@ -140,6 +140,11 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     internal CommitTurn Commits => deciding.Commits;
 
     internal CutDesk Loans => deciding.Loans;
+
+    internal PartDesk Desk => deciding.Desk;
+
+    /// <inheritdoc cref="HomeDecider.Blocks"/>
+    internal OpenBlocks Blocks => deciding.Blocks;
 
     internal IEnumerable<uint> SpreadSpaces => Volatile.Read(ref spread);
 
@@ -174,13 +179,6 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public bool IsSpread(uint spaceId) => Volatile.Read(ref spread).Contains(spaceId);
 
     /// <inheritdoc/>
-    public bool HasBuckets(SpreadTable table)
-    {
-        using Transaction look = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return Maps.Find(look, table.SpaceId)?.CountOf(Home) != 0;
-    }
-
-    /// <inheritdoc/>
     public bool SpreadsTier(string tier) => environment.Tiers.PlacesIn(tier)?.Any(range => range.Owner != Home) ?? true;
 
     /// <inheritdoc/>
@@ -211,6 +209,18 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
 
     /// <inheritdoc/>
     public IEnumerable<Transaction> HoldersOf(IEnumerable<long> tickets) => Locks.Of(tickets);
+
+    /// <inheritdoc/>
+    public IOwnPart AdoptOwn(Guid block, int statements)
+    {
+        DirectBlock? part;
+        lock (Commits.Turn)
+        {
+            part = Blocks.EnterWithAtLeast(block, statements);
+        }
+
+        return part?.BeginAdoption(statements) ?? throw OpenBlocks.Lost();
+    }
 
     /// <inheritdoc/>
     public bool IsHere(Transaction home, SpreadTable table, int bucket, bool writes) =>

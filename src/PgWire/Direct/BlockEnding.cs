@@ -39,11 +39,13 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
             return [];
         }
 
-        // This instance decides when it can, which saves a round trip.
-        string name = direct.Places.Nearest is { IsHere: true } here && Array.Exists(written, part => part.Owner == here.Replicaset)
-            ? here.Replicaset
-            : written[0].Owner;
-        if (direct.Places.Find(name) is not { } decider)
+        DirectOwner? decider = direct.Places.Find(written[0].Owner);
+        for (int i = 1; i < written.Length; i++)
+        {
+            decider = DirectOwner.ToDecide(decider, direct.Places.Find(written[i].Owner));
+        }
+
+        if (decider is not { Replicaset: var name })
         {
             return null;
         }

@@ -19,7 +19,7 @@ public interface IDirectPlaces
     /// <summary>Of this instance's engine; null while there is none.</summary>
     DirectSessions? Sessions { get; }
 
-    /// <summary>Null unless this instance is the primary of another replicaset than the home.</summary>
+    /// <summary>Null unless this instance is a primary.</summary>
     IDirectRows? OwnRows { get; }
 
     /// <summary>Null where all notifications are left to the home.</summary>
@@ -28,26 +28,27 @@ public interface IDirectPlaces
     /// <summary>Null unless this instance is a replica.</summary>
     IDirectRows? ReplicaRows { get; }
 
-    /// <summary>The primary of this instance's replicaset. Null when that is the home, or has no primary.</summary>
+    /// <summary>The primary of this instance's replicaset. Null when it has none.</summary>
     DirectOwner? Nearest { get; }
 
-    /// <summary>The primary of some replicaset with rows, other than the home. Null when there is none.</summary>
-    DirectOwner? AnyOwner { get; }
-
-    /// <summary>The primary that has a bucket of a table, as far as is known here. Null for the home, and when there is none.</summary>
+    /// <summary>The primary that has a bucket of a table, as far as is known here. Null when there is none.</summary>
     /// <param name="finder">Its session keeps this instance's copy of the table's map open.</param>
     DirectOwner? OwnerOf(SpreadTable table, int bucket, KeyFinder finder);
 
     /// <summary>
     /// Who should coordinate a statement that reads all buckets of a tier: this instance if it has some, and otherwise another owner.
-    /// Null when the home has some or is getting some, and when one has no primary.
+    /// Null when the home has all of them, and when one has no primary.
     /// </summary>
-    DirectOwner? CoordinatorOf(string tier);
+    /// <param name="prefersHome">The home coordinates if it has some.</param>
+    DirectOwner? CoordinatorOf(string tier, bool prefersHome = false);
 
     /// <summary>The primary of a replicaset with placed tables. Null for the home, and when it has no primary or no such tables.</summary>
     DirectOwner? PrimaryOf(string replicaset);
 
-    /// <summary>The primary of any replicaset but the home. Null when it has none.</summary>
+    /// <summary>The primary of the home replicaset. Null when it has none.</summary>
+    DirectOwner? Home { get; }
+
+    /// <summary>The primary of a replicaset. Null when it has none.</summary>
     DirectOwner? Find(string replicaset);
 
     /// <summary>The replica that should read a bucket of a table for this instance's clients. Null when the primary should.</summary>
@@ -60,9 +61,20 @@ public interface IDirectPlaces
     ValueTask<DirectReply> SendAsync(string address, DirectRequest request);
 }
 
-/// <summary>The primary of another replicaset than the home, or for a read any replica.</summary>
+/// <summary>The primary of a replicaset, or for a read any replica.</summary>
 /// <param name="Address">Its iproto address; empty for this instance itself.</param>
 public sealed record DirectOwner(string Replicaset, string Address)
 {
+    /// <summary>True for the home's primary. It decides each transaction that writes or locks rows there.</summary>
+    public bool IsHome { get; init; }
+
     public bool IsHere => Address.Length == 0;
+
+    /// <summary>Chooses between two places that a transaction reads. This instance saves a round trip. Null when one is null.</summary>
+    public static DirectOwner? ToRead(DirectOwner? first, DirectOwner? second) =>
+        first is null || second is null ? null : second.IsHere && !first.IsHere ? second : first;
+
+    /// <summary>The same for two that it writes. The home prepares no part, so it comes before all others.</summary>
+    public static DirectOwner? ToDecide(DirectOwner? first, DirectOwner? second) =>
+        first is null || second is null ? null : first.IsHome ? first : second.IsHome ? second : ToRead(first, second);
 }

@@ -97,6 +97,10 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         }
     }
 
+    /// <param name="commits">The round may commit writes, so its coordinator decides.</param>
+    private static DirectOwner? Choose(DirectOwner? first, DirectOwner? second, bool commits) =>
+        commits ? DirectOwner.ToDecide(first, second) : DirectOwner.ToRead(first, second);
+
     private static bool IsAlone(KeyFinder keys) => keys is { Found.Count: 1, HasCommands: false };
 
     /// <summary>Such a round still runs at the holder of a lease, because rights and functions must be current.</summary>
@@ -133,7 +137,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
         DirectOwner? holder = places.Nearest is { IsHere: true } here ? here
             : (statement.Tables is [var table, ..] ? table.Replicaset : keys.DatabasePlace) is { } placed ? places.PrimaryOf(placed)
-            : LastOwnerOf(request.Block) ?? places.Nearest ?? places.AnyOwner;
+            : LastOwnerOf(request.Block) ?? places.Nearest;
         return new RoundRoute(request, holder is null ? HomeReason.Unavailable : null) { Owner = holder };
     }
 
@@ -141,7 +145,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     private RoundRoute RouteOf(KeyFinder keys, DirectRequest request, DirectRound round, out DirectStatement? lead)
     {
         lead = null;
-        bool inBlock = request.Block is not null || keys.BeginsBlock, mayWrite = keys.HasCalls, mayTravel = false;
+        bool inBlock = request.Block is not null || keys.BeginsBlock, mayTravel = false;
+        bool commits = !inBlock && (keys.HasCalls || keys.Found.Exists(static statement => statement.MayWrite));
         if (keys is { Found: [], HasCalls: false })
         {
             DirectOwner? holder = keys.SetsRole ? OwnerWithoutKey(keys, request.Block) : null;
@@ -151,7 +156,6 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         (DirectOwner? owner, int? bucket, HomeReason? refusal) = (null, null, null);
         foreach (DirectStatement statement in keys.Found)
         {
-            mayWrite |= statement.MayWrite;
             if (statement.Tables.Length == 0)
             {
                 continue;
@@ -161,15 +165,13 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             IReadOnlyList<ShardAccess> several = its is not null || statement is { DrawsKey: true, Drawn: null }
                 ? []
                 : keys.AccessesOf(statement);
-            DirectOwner? found = its is { } only ? OwnerOf(keys, statement.Tables[0], only) : OwnerOf(keys, several);
+            DirectOwner? found = its is { } only ? OwnerOf(keys, statement.Tables[0], only, commits) : OwnerOf(keys, several, commits);
             refusal ??= found is not null ? null
                 : its is null && (several.Count == 0 || several.Any(access => access.IsUnkeyed)) ? HomeReason.NoKey
                 : HomeReason.HomeBucket;
 
-            // This instance coordinates if it has some of the rows.
-            (lead, owner, bucket) = lead is null || (found, owner) is ({ IsHere: true }, { IsHere: false })
-                ? (statement, found, its)
-                : (lead, owner, bucket);
+            DirectOwner? chosen = lead is null ? found : Choose(owner, found, commits);
+            (lead, owner, bucket) = lead is null || chosen != owner ? (statement, chosen, its) : (lead, owner, bucket);
         }
 
         if (lead is null)
@@ -189,7 +191,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             Spaces = spaces,
             Bucket = bucket,
             Drawn = lead?.Drawn,
-            MayCommit = mayWrite && !inBlock,
+            MayCommit = commits,
             MayTravel = mayTravel,
         };
         return new RoundRoute(request, refusal)
@@ -201,25 +203,20 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         };
     }
 
-    /// <summary>
-    /// A round that names no spread tables goes where that costs least. Returns null for the home. CALL and DO are likely to use such
-    /// tables, so any owner is better for them: it finds out where their rows are.
-    /// </summary>
+    /// <summary>A round that names no spread tables goes where that costs least. It travels on if its rows are elsewhere.</summary>
     private DirectOwner? OwnerWithoutKey(KeyFinder keys, BlockState? block) =>
         keys.DatabasePlace is { } placed ? places.PrimaryOf(placed)
         : places.Nearest is { IsHere: true } here ? here
-        : LastOwnerOf(block) ?? places.Nearest ?? (keys.HasCalls ? places.AnyOwner : null);
+        : LastOwnerOf(block) ?? places.Nearest;
 
-    /// <summary>This instance if it has one of the buckets, and otherwise the first one's owner. Null if the home has one.</summary>
-    private DirectOwner? OwnerOf(KeyFinder keys, IReadOnlyList<ShardAccess> accesses)
-    {
-        DirectOwner?[] owners = [.. accesses.Select(access => OwnerOf(keys, access.Table, access.Bucket))];
-        return owners.Contains(null) ? null : Array.Find(owners, owner => owner!.IsHere) ?? owners.FirstOrDefault();
-    }
+    /// <summary>Null when one of the buckets has no known owner.</summary>
+    private DirectOwner? OwnerOf(KeyFinder keys, IReadOnlyList<ShardAccess> accesses, bool commits) => accesses.Count == 0 ? null
+        : accesses.Select(access => OwnerOf(keys, access.Table, access.Bucket, commits))
+            .Aggregate((chosen, next) => Choose(chosen, next, commits));
 
-    private DirectOwner? OwnerOf(KeyFinder keys, SpreadTable table, int bucket) =>
+    private DirectOwner? OwnerOf(KeyFinder keys, SpreadTable table, int bucket, bool commits) =>
         table.Replicaset is { } placed ? places.PrimaryOf(placed)
-        : bucket == SpreadTable.AllBuckets ? places.CoordinatorOf(table.Tier)
+        : bucket == SpreadTable.AllBuckets ? places.CoordinatorOf(table.Tier, prefersHome: commits)
         : places.OwnerOf(table, bucket, keys);
 
     private DirectOwner? LastOwnerOf(BlockState? block) => block?.Parts is [.., var last] ? places.Find(last.Owner) : null;

@@ -28,9 +28,11 @@ internal sealed class WaitingParts(InstanceContext here, Membership member)
         return
         [
             .. heard.SelectMany(owner => owner.Parts.Select(part => new PartInDoubt(
-                part.Id, owner.Replicaset, part.Decider.Length == 0 ? model.DataReplicaset! : part.Decider,
-                part.Places.Count == 0 ? null : [part.Decider, .. part.Places], part.Age, part.Tables))),
+                part.Id, owner.Replicaset, DeciderOf(part),
+                part.Places.Count == 0 ? null : [DeciderOf(part), .. part.Places], part.Age, part.Tables))),
         ];
+
+        string DeciderOf(WaitingPart part) => part.Decider.Length == 0 ? model.DataReplicaset! : part.Decider;
     }
 
     private string? AddressOf(string replicaset) =>

@@ -19,6 +19,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public required Settlement Settlement { get; init; }
 
+    public required HomeRows Rows { get; init; }
+
     /// <inheritdoc cref="BucketMover.Obstacles"/>
     public IReadOnlyList<string> Obstacles => mover?.Obstacles ?? [];
 
@@ -79,6 +81,7 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         await ending.CancelAsync();
         await Task.WhenAll(moving, marking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await work.EndAsync();
+        await Rows.DisposeAsync();
         await coordinator.DisposeAsync();
         await owners.DisposeAsync();
         ending.Dispose();

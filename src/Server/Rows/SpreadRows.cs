@@ -28,7 +28,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>Returns the LSN up to which this instance has archived its log, or null.</summary>
     public required Func<long?> ArchivedLsn { get; init; }
 
-    private BranchService Branches => branches
+    private BranchService Branches => (sql.Beside is Coordination home ? home.Rows.Service : branches)
         ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` shows what it is waiting for");
 
     private Coordinator Coordinator => (sql.Beside as Coordination)?.Coordinator
@@ -78,7 +78,16 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         };
         var coordinator = new Coordinator(database, home, owners, environment);
         var settlement = new Settlement(coordinator, new WaitingParts(here, member).Calls, () => member.Model.OtherHolders);
-        return coordination = new Coordination(database, owners, coordinator, plan, here.Time, words) { Settlement = settlement };
+        var rows = new HomeRows(coordinator, options.Cluster, PeersOf(path), words)
+        {
+            Fragments = () => sql.Fragments,
+            Counters = here.Files.Metrics.Branches,
+        };
+        return coordination = new Coordination(database, owners, coordinator, plan, here.Time, words)
+        {
+            Settlement = settlement,
+            Rows = rows,
+        };
     }
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>

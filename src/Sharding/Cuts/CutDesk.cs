@@ -18,6 +18,8 @@ internal sealed class CutDesk(Coordinator coordinator, ReignWork work, long firs
     /// <param name="life">A cut that is not returned ends after this time.</param>
     public async Task<ReadOnlyMemory<byte>> LendAsync(IReadOnlyList<string> owners, IReadOnlyList<string> deciders, TimeSpan life)
     {
+        // Each cut has the home's view.
+        owners = [.. owners.Where(name => name != coordinator.Home)];
         while (true)
         {
             // The cut would wait for a silent owner, and so would all its other readers.

@@ -4,20 +4,22 @@ namespace Picodata.Sharding;
 
 /// <summary>The home's share of a moment.</summary>
 /// <param name="EarlierCommits">Those of <see cref="CertifiedCommits"/> that were running.</param>
-internal sealed record HomeMoment(SharedView View, DateTimeOffset Time, IReadOnlyList<Task<bool>> EarlierCommits)
+/// <param name="Lease">The home's own, just before the view was opened.</param>
+internal sealed record HomeMoment(SharedView View, DateTimeOffset Time, IReadOnlyList<Task<bool>> EarlierCommits, LeaseView Lease)
 {
     /// <summary>Call this while the other places stand still.</summary>
     public static HomeMoment Open(Coordinator coordinator, ViewUses uses)
     {
         (DateTimeOffset time, IReadOnlyList<Task<bool>> running) = (coordinator.Time.GetUtcNow(), coordinator.CertifiedCommits.Running);
-        return new HomeMoment(coordinator.Database.OpenSharedView(uses), time, running);
+        LeaseView lease = coordinator.Leases.Own.Now;
+        return new HomeMoment(coordinator.Database.OpenSharedView(uses), time, running, lease);
     }
 }
 
 /// <summary>One reader's attempt to open views of one instant at several places. It may be disposed of more than once.</summary>
 internal interface IMoment : IDisposable
 {
-    /// <summary>Null for a reader at an owner.</summary>
+    /// <summary>Null for the reader of a lent cut.</summary>
     HomeMoment? Home { get; }
 
     /// <summary>Names the view at the owners.</summary>

@@ -3,14 +3,15 @@ using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
-/// <summary>The views that the branches at an owner can adopt by a number: those of cuts, and exported ones. Thread-safe.</summary>
-internal sealed class OpenCuts
+/// <summary>The views that the branches at a primary can adopt by a number: those of cuts, and exported ones. Thread-safe.</summary>
+/// <param name="lent">Null except at the home, whose views are those of the cuts that it has lent.</param>
+internal sealed class OpenCuts(CutDesk? lent = null)
 {
     private readonly ConcurrentDictionary<long, PlaceCut> cuts = new();
     private readonly Lock gate = new();
     private readonly Dictionary<long, (Transaction Exporter, SharedView View)> exported = [];
 
-    public PlaceCut? Find(long number) => cuts.GetValueOrDefault(number);
+    public IOpenCut? Find(long number) => lent is null ? cuts.GetValueOrDefault(number) : new LentCut(lent, number);
 
     public void Add(long number, PlaceCut cut) => cuts[number] = cut;
 

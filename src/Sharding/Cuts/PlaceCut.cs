@@ -6,14 +6,14 @@ namespace Picodata.Sharding;
 /// An owner's side of one cut: the hold, and then the view that branches adopt (docs/internals/cuts.md). One branch holds, opens and
 /// disposes of it. Any thread may call <see cref="TryUseAsync"/>.
 /// </summary>
-internal sealed class PlaceCut : IDisposable
+internal sealed class PlaceCut : IOpenCut, IDisposable
 {
     private readonly Lock gate = new();
     private readonly TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly OwnerReign reign;
     private readonly long number;
     private readonly CommitTurn.Hold hold;
-    private readonly HeldLease? lease;
+    private readonly PlaceLease? lease;
     private readonly LeaseView? atHold;
     private SharedView? view;
     private CutLease? around;
@@ -22,7 +22,7 @@ internal sealed class PlaceCut : IDisposable
     private List<PreparedPart> closed = [];
 
     /// <param name="lease">Null without leases.</param>
-    public PlaceCut(OwnerReign reign, long number, TimeSpan length, HeldLease? lease)
+    public PlaceCut(OwnerReign reign, long number, TimeSpan length, PlaceLease? lease)
     {
         (this.lease, atHold) = (lease, lease?.Now);
         (this.reign, this.number, hold) = (reign, number, reign.Commits.Begin(length));
@@ -62,10 +62,6 @@ internal sealed class PlaceCut : IDisposable
         }
     }
 
-    /// <summary>
-    /// Waits for OPEN, and passes the view on. Returns false when there is none, or when the scope is closed in it. Then the reader needs
-    /// another cut. The view counts only if the home confirms the cut.
-    /// </summary>
     public async ValueTask<bool> TryUseAsync(ReadScope scope, Action<SharedView> use, CancellationToken cancel)
     {
         await answered.Task.WaitAsync(cancel).ConfigureAwait(false);
@@ -84,9 +80,6 @@ internal sealed class PlaceCut : IDisposable
         return false;
     }
 
-    /// <summary>
-    /// Gives a transaction the view of a confirmed cut. Returns null when the cut has ended, or some buckets are closed in it.
-    /// </summary>
     public CutLease? TryGive(Transaction transaction)
     {
         lock (gate)

@@ -8,7 +8,7 @@ internal sealed class AdoptedPart(Transaction home, Place place, IReadOnlyList<A
 {
     private int reached;
 
-    public void Advance()
+    public byte[] Advance()
     {
         AdoptedStage stage = stages[reached++];
         place.Assume(stage.Writes, savepoint: reached < stages.Count ? reached : null);
@@ -21,6 +21,8 @@ internal sealed class AdoptedPart(Transaction home, Place place, IReadOnlyList<A
         {
             home.TakeLocks(stage.Locks, _ => true, claimsRows: false);
         }
+
+        return stage.Locks;
     }
 
     public Task ConfirmAsync() => place.AskAsync(branch => branch.ConfirmAdoptionAsync());

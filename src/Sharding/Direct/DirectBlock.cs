@@ -8,7 +8,7 @@ namespace Picodata.Sharding;
 /// Whoever has entered or adopted it ends its transaction; else who ends the block does. Its state changes in the turn of direct commits.
 /// </summary>
 /// <param name="lost">Cancelled when nothing more can come from its client.</param>
-internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock
+internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock, IOwnPart
 {
     /// <summary>The position after each number of statements that were kept.</summary>
     private readonly List<TransactionMark> marks = [new()];
@@ -89,7 +89,7 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     public ValueTask<bool> TakeBackAsync(IDirectTicket ticket)
     {
         TakeBack();
-        return ((DirectTicket)ticket).Coordinated?.TakeBackAsync() ?? new(true);
+        return ticket.TakeBackElsewhereAsync();
     }
 
     public bool TryKeep(DirectTicket ticket)
@@ -173,14 +173,31 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
         }
     }
 
-    /// <summary>Call this after the home has taken the block's table locks. True when the lease has held until now.</summary>
-    public bool Confirm()
+    /// <summary>Gives an entered block to its client's session, which repeats the statements that the client has not heard of.</summary>
+    public DirectBlock BeginAdoption(int statements)
+    {
+#if PLANTED_BUGS
+        if (!PlantedBugs.ForgetsUnansweredStatement)
+#endif
+        {
+            TakeBackTo(statements);
+        }
+
+        transaction.EndDirect();
+        return this;
+    }
+
+    /// <summary>Call this after the home has taken the block's table locks. 40001 unless the lease has held until now.</summary>
+    public void ConfirmAdoption()
     {
         lock (Turn)
         {
             bool hasHeld = IsAlive;
             GiveUp();
-            return hasHeld;
+            if (!hasHeld)
+            {
+                throw OpenBlocks.Lost();
+            }
         }
     }
 

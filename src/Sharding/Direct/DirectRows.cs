@@ -6,15 +6,14 @@ using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
-/// <summary>An owner's rows and sequences for direct statements, under its lease (docs/internals/direct.md). Thread-safe.</summary>
+/// <summary>A primary's rows and sequences for direct statements, under its lease (docs/internals/direct.md). Thread-safe.</summary>
 internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 {
     /// <summary>A block that nobody has asked to watch for so many failover times has lost its client's instance.</summary>
     private const int BlockLife = 3;
 
     private readonly OwnerPeers peers;
-    private readonly LeaseClient client;
-    private readonly SequenceLine sequenceLine;
+    private readonly IHomeLink home;
     private readonly ITimer sweeping;
     private readonly WatchedBlocks watched;
     private readonly WaitReporter waits;
@@ -22,12 +21,10 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     private readonly SpaceCache<(LeasePeriod Period, ShardMap? Map)> maps = new();
     private volatile Tuple<LeasePeriod, string[]>? owners;
 
-    public DirectRows(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
+    public DirectRows(OwnerReign reign, IHomeLink home, OwnerPeers peers, Guid cluster, ILogger log)
     {
-        (Reign, this.peers, Lease) = (reign, peers, new HeldLease(reign, peers.FailoverTime));
-        client = new LeaseClient(reign, Lease, peers, cluster, log);
+        (Reign, this.home, this.peers, Lease) = (reign, home, peers, home.Lease);
         Others = new PeerOwners(reign, peers, cluster, log);
-        sequenceLine = new SequenceLine(peers, reign.Time);
         watched = new WatchedBlocks(reign, peers.FailoverTime, () => TakesBlocks);
         waits = new WaitReporter(reign, peers.FailoverTime / 4);
         TimeSpan interval = peers.FailoverTime / 10;
@@ -36,11 +33,13 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public OwnerReign Reign { get; }
 
-    public HeldLease Lease { get; }
+    public PlaceLease Lease { get; }
 
     public PeerOwners Others { get; }
 
     public string Replicaset => peers.Replicaset;
+
+    public bool IsHome => home is LocalHome;
 
     /// <summary>False when the renewal is so late that the lease may run out under a new block.</summary>
     public bool TakesBlocks => Lease.Left(Lease.Now) > peers.FailoverTime / 2;
@@ -85,8 +84,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
             return null;
         }
 
-        SharedSequence sequence = sequences.GetOrAdd(
-            sequenceId, static (id, self) => new SharedSequence(id, self.Lease, self.sequenceLine), this);
+        SharedSequence sequence = sequences.GetOrAdd(sequenceId, static (id, link) => new SharedSequence(id, link), home);
         return await sequence.NextAsync(period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
     }
 
@@ -105,7 +103,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         return map;
     }
 
-    /// <summary>This replicaset, and all others but the home that have buckets.</summary>
+    /// <summary>This replicaset, and all others that have buckets.</summary>
     public string[] OwnersIn(LeasePeriod period)
     {
         if (owners is var (of, known) && of == period)
@@ -114,7 +112,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
 
         using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        string[] all = [.. Others.Maps.Owners(look).Where(name => !Others.IsHome(name)).Union([Replicaset])];
+        string[] all = [.. Others.Maps.Owners(look).Union([Replicaset])];
         owners = Tuple.Create(period, all);
         return all;
     }
@@ -122,8 +120,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await sweeping.DisposeAsync().ConfigureAwait(false);
-        await client.DisposeAsync().ConfigureAwait(false);
-        await sequenceLine.DisposeAsync().ConfigureAwait(false);
+        await home.DisposeAsync().ConfigureAwait(false);
         await Others.DisposeAsync().ConfigureAwait(false);
         EndLostBlocks();
     }

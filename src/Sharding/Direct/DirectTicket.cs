@@ -57,7 +57,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         && (readCopies is [] || !Array.Exists(readCopies, WasAnnounced)) && (admitted is not { } first || !atStart.IsOutdatedIn(first));
 
     /// <summary>
-    /// Another owner may have given rows away before the new map arrives here. Ask this before <see cref="HeldLease.Lasts"/>, because
+    /// Another owner may have given rows away before the new map arrives here. Ask this before <see cref="PlaceLease.Lasts"/>, because
     /// the announcement ends together with the period.
     /// </summary>
     private bool MayMissMove =>
@@ -73,6 +73,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public IShardedTransaction Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) =>
         (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;
+
+    public ValueTask<bool> TakeBackElsewhereAsync() => Coordinated?.TakeBackAsync() ?? new(true);
 
     /// <summary>Returns null when the home gives no cut of all replicasets that have buckets.</summary>
     public Task<IMoment?> BorrowSnapshotAsync(CancellationToken cancel) =>
@@ -91,8 +93,6 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     }
 
     public bool IsHere(SpreadTable table, int bucket) => IsHere(table.SpaceId, bucket);
-
-    public bool HomeHasBuckets(SpreadTable table) => MapOf(table.SpaceId, writes: false)?.Owners.Any(rows.Others.IsHome) != false;
 
     public string? OtherOwnerOf(ShardAccess access) =>
         MapOf(access.Table.SpaceId, writes: false)?.OwnersOf(access) is [var only] && only != rows.Replicaset ? only : null;

@@ -1,9 +1,17 @@
+using Picodata.Core;
+
 namespace Picodata.Sharding;
 
-/// <summary>The direct blocks at an owner. The home has no locks for them. Used in the turn of direct commits.</summary>
+/// <summary>The parts of direct blocks at one primary. Used in the turn of direct commits.</summary>
 internal sealed class OpenBlocks
 {
     private readonly Dictionary<Guid, DirectBlock> open = [];
+
+    public static DbException Lost() => new(
+        SqlStates.SerializationFailure,
+        "the replicaset that ran the transaction has aborted it",
+        "an instance or a connection between instances has failed, or has stalled for about a second",
+        "run the transaction again");
 
     public bool TryAdd(DirectBlock block) => open.TryAdd(block.Id, block);
 

@@ -8,7 +8,8 @@ namespace Picodata.Sharding;
 /// The home's claims at one holder. A claim of a table is a transaction that locks it here, and is confirmed when it has the lock.
 /// Used by one thread at a time.
 /// </summary>
-internal sealed class HeldClaims(Database database, TimeProvider time)
+/// <param name="database">Null at the home, where the strong lock itself waits for the direct transactions.</param>
+internal sealed class HeldClaims(Database? database, TimeProvider time)
 {
     private readonly Dictionary<long, Held> held = [];
 
@@ -75,7 +76,7 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
             return;
         }
 #endif
-        if (one.Claim.Kind is not (ClaimKind.Writes or ClaimKind.Whole))
+        if (database is null || one.Claim.Kind is not (ClaimKind.Writes or ClaimKind.Whole))
         {
             return;
         }

@@ -21,6 +21,7 @@ public sealed class HomeLeases : ITableClaimer
     {
         (this.coordinator, this.work, this.environment) = (coordinator, work, environment);
         Book = new LeaseBook(environment.Time, LeaseWire.AtHome(environment.FailoverTime), environment.Random.NextInt64(long.MaxValue / 2));
+        Own = new OwnLease(environment.Time, environment.FailoverTime);
 #if PLANTED_BUGS
         inherited = PlantedBugs.ForgetsInheritedLeases ? [] : inherited;
 #endif
@@ -33,6 +34,9 @@ public sealed class HomeLeases : ITableClaimer
     }
 
     internal LeaseBook Book { get; }
+
+    /// <summary>It has no period before <see cref="TryGrantOwn"/>, so a cluster of one replicaset spends nothing on it.</summary>
+    internal OwnLease Own { get; }
 
     /// <summary>False while a reader may rely on the gate, or a transaction may have row locks at the home alone.</summary>
     private bool MayGrant => coordinator.Gate.IsGone && coordinator.Locks.Upgrade.IsComplete();
@@ -51,7 +55,7 @@ public sealed class HomeLeases : ITableClaimer
         (string replicaset, long term) = LeaseWire.ReadOpening(opening.Span, cluster);
         LeaseBook.Visit visit = !IsMember() ? throw Refused($"replicaset {replicaset} was expelled")
             : Book.Join(replicaset, term) ?? throw Refused($"replicaset {replicaset} has a primary of a later term than {term}");
-        var talk = new LeaseStream(coordinator.Database, Book, visit, new BranchFrames(stream), IsMember, () => MayGrant);
+        var talk = new LeaseStream(coordinator.Database, Book, visit, new BranchFrames(stream), IsMember, TryGrantOwn);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
         try
         {
@@ -70,6 +74,18 @@ public sealed class HomeLeases : ITableClaimer
         bool IsMember() => environment.FateOf(replicaset) == ReplicasetFate.Member;
 
         static PeerException Refused(string why) => new(PeerFailure.Refused, why);
+    }
+
+    /// <summary>Gives the home its own lease. Returns false while nobody may have one.</summary>
+    internal bool TryGrantOwn()
+    {
+        bool mayGrant = MayGrant;
+        if (mayGrant)
+        {
+            Book.KeepCurrent(coordinator.Home, Own);
+        }
+
+        return mayGrant;
     }
 
     /// <summary>Announces a new map of a table, or new definitions for 0.</summary>

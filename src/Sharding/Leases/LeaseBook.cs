@@ -17,6 +17,11 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
     private readonly List<OpenClaim> claims = [];
     private long lastClaim = firstNumber, version = firstNumber, period = firstNumber;
 
+    /// <summary>Null until the home runs direct statements itself.</summary>
+    private (string Replicaset, OwnLease Lease)? own;
+
+    private bool isOwnOver;
+
     public bool HasClaims
     {
         get
@@ -25,6 +30,29 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
             {
                 return claims.Count > 0;
             }
+        }
+    }
+
+    /// <summary>Keeps the home's own lease current from now on. A second call does nothing.</summary>
+    public void KeepCurrent(string home, OwnLease lease)
+    {
+        lock (gate)
+        {
+            if (own is null && !isOwnOver)
+            {
+                own = (home, lease);
+                TellOwn();
+            }
+        }
+    }
+
+    /// <summary>Ends the home's own lease for good.</summary>
+    public void DropOwn()
+    {
+        lock (gate)
+        {
+            own?.Lease.Drop();
+            (own, isOwnOver) = (null, true);
         }
     }
 
@@ -74,8 +102,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         lock (gate)
         {
             visit.Reset();
-            Claim[] standing = [.. claims.Where(open => open.Concerns(visit.Replicaset)).Select(open => open.Claim)];
-            return IsPresent(visit) ? new LeaseState(granted, version, period, lastClaim, standing) : null;
+            return IsPresent(visit) ? StateOf(visit.Replicaset, granted) : null;
         }
     }
 
@@ -111,6 +138,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         {
             var open = new OpenClaim(this, claim with { Id = ++lastClaim }, concerns) { EndsPeriod = endsPeriod };
             claims.Add(open);
+            TellOwn();
             open.Missing.AddRange(Wake(open).Where(holder => holder.Expiry is not null).Select(holder => holder.Replicaset));
             open.Excuse(null);
             return open;
@@ -134,6 +162,11 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
             holders.Values.ToList().ForEach(holder => holder.Expiry?.Dispose());
         }
     }
+
+    private LeaseState StateOf(string replicaset, long? granted) =>
+        new(granted, version, period, lastClaim, [.. claims.Where(open => open.Concerns(replicaset)).Select(open => open.Claim)]);
+
+    private void TellOwn() => own?.Lease.Follow(StateOf(own.Value.Replicaset, null));
 
     private bool IsPresent(Visit visit) => holders[visit.Replicaset].Visit == visit;
 
@@ -183,6 +216,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
             if (claims.Remove(open))
             {
                 (version, period) = (version + 1, open.EndsPeriod ? period + 1 : period);
+                TellOwn();
                 open.Missing.Clear();
                 open.Excuse(null);
                 Wake(open);

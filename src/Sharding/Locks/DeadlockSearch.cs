@@ -48,7 +48,8 @@ internal sealed class DeadlockSearch(LockHolders holders)
         var pending = new Queue<Transaction>([start]);
         while (!waitFor.ContainsKey(start) && pending.TryDequeue(out Transaction? waiter))
         {
-            foreach (Wait wait in WaitsOf(waiter))
+            // DirectDeadlocks chooses the victim of a cycle with a direct member.
+            foreach (Wait wait in WaitsOf(waiter).Where(wait => wait.Blocker.Ticket >= 0))
             {
                 if (waitFor.TryAdd(wait.Blocker, wait))
                 {

@@ -7,7 +7,8 @@ namespace Picodata.Sharding;
 /// Finds the cycles of waits that include direct transactions, at the home (docs/internals/row-locks.md). The victim of a cycle is its
 /// youngest direct member. That one waits at exactly one owner, so a cycle has one victim without any record of victims. Thread-safe.
 /// </summary>
-internal sealed class DirectDeadlocks(LockHolders holders, TimeProvider time)
+/// <param name="blockersHere">Gives what a direct transaction waits for at the home.</param>
+internal sealed class DirectDeadlocks(LockHolders holders, Func<long, IEnumerable<Transaction>> blockersHere, TimeProvider time)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, Report> reports = [];
@@ -34,7 +35,8 @@ internal sealed class DirectDeadlocks(LockHolders holders, TimeProvider time)
     public List<long> VictimsAmong(string owner, TimeSpan stood, List<TicketWait> waits)
     {
         ILookup<object, object> reported = Add(owner, new Report(time.GetTimestamp(), stood, waits))
-            .ToLookup(wait => MemberOf(wait.Waiter), wait => MemberOf(wait.Holder));
+            .SelectMany(HoldersOf, (wait, holder) => (Waiter: MemberOf(wait.Waiter), Holder: holder))
+            .ToLookup(wait => wait.Waiter, wait => wait.Holder);
         return [.. waits.Select(wait => wait.Waiter).Distinct().Where(waiter => waiter < 0 && IsYoungestOfCycle(waiter, reported))];
     }
 
@@ -65,13 +67,23 @@ internal sealed class DirectDeadlocks(LockHolders holders, TimeProvider time)
     /// <summary>A transaction of the home has a ticket for each of its branches, so its part here stands for it.</summary>
     private object MemberOf(long ticket) => holders.Of([ticket]).FirstOrDefault() ?? (object)ticket;
 
+    /// <summary>A direct transaction may have a part here too, but its ticket stands for it.</summary>
+    private static object MemberOf(Transaction part) => part.Ticket < 0 ? part.Ticket : part;
+
+    /// <summary>A session's transaction has no ticket for the home's own rows, so a report cannot name it.</summary>
+    private IEnumerable<object> HoldersOf(TicketWait wait) =>
+#if PLANTED_BUGS
+        PlantedBugs.MissesSessionAtHome ? [MemberOf(wait.Holder)] :
+#endif
+        wait.Holder == 0 ? blockersHere(wait.Waiter).Where(holder => holder.Ticket == 0) : [MemberOf(wait.Holder)];
+
     private bool IsYoungestOfCycle(long waiter, ILookup<object, object> reported)
     {
         var seen = new HashSet<object>();
         var pending = new Stack<object>([waiter]);
         while (pending.TryPop(out object? member) && !seen.Contains(waiter))
         {
-            IEnumerable<object> atHome = member is Transaction own ? holders.Deadlocks.BlockersOf(own) : [];
+            IEnumerable<object> atHome = member is Transaction own ? holders.Deadlocks.BlockersOf(own).Select(MemberOf) : [];
             foreach (object holder in reported[member].Concat(atHome))
             {
                 // A younger transaction has a lower ticket.

@@ -26,7 +26,7 @@ internal sealed class SequenceLine : IAsyncDisposable
         running = RunAsync();
     }
 
-    /// <summary>Returns null when the home does not answer, or the sequence has no more values.</summary>
+    /// <inheritdoc cref="IHomeLink.DrawAsync"/>
     public Task<SequenceRange?> AskAsync(int count, SequenceRange left)
     {
         var request = new Request(count, left, new TaskCompletionSource<SequenceRange?>());

@@ -9,7 +9,7 @@ namespace Picodata.Sharding;
 ///    across the cluster.
 /// 2. The rest of a range is used only within its period of the lease. After that the home is asked whether it is still current.
 /// </summary>
-internal sealed class SharedSequence(uint sequenceId, HeldLease lease, SequenceLine line)
+internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
 {
     private readonly Lock gate = new();
     private readonly Queue<(TaskCompletionSource<SequenceRange?> Answer, LeasePeriod Period)> waiters = [];
@@ -52,8 +52,8 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, SequenceL
     {
         while (NextRequest() is (int served and > 0, SequenceRange rest))
         {
-            LeasePeriod? period = lease.Now.Period;
-            SequenceRange? range = await line.AskAsync(served, rest).ConfigureAwait(false);
+            LeasePeriod? period = home.Lease.Now.Period;
+            SequenceRange? range = await home.DrawAsync(served, rest).ConfigureAwait(false);
             lock (gate)
             {
                 (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
@@ -23,13 +24,17 @@ internal sealed class HomeDecider : IAsyncDisposable
         };
         Decider = new Decider(Decisions, wire, Work, TellAsync);
         Loans = new CutDesk(coordinator, Work, environment.Random.NextInt64(long.MaxValue / 2));
-        Desk = new PartDesk(Work, Decider, owner: null, Loans, new DirectDeadlocks(coordinator.Locks, environment.Time));
+        var deadlocks = new DirectDeadlocks(coordinator.Locks, coordinator.Database.BlockersOfDirect, environment.Time);
+        Desk = new PartDesk(Work, Decider, owner: null, Loans, deadlocks);
     }
 
     public ReignWork Work { get; } = new();
 
-    /// <summary>Only decisions and changes of maps pass it.</summary>
+    /// <summary>Only decisions, changes of maps and direct commits pass it.</summary>
     public CommitTurn Commits { get; }
+
+    /// <summary>The home's own parts of direct blocks.</summary>
+    public OpenBlocks Blocks { get; } = new();
 
     public Decisions Decisions { get; }
 

@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>Answers the calls of <see cref="PartWire"/> at one primary. Thread-safe.</summary>
-/// <param name="owner">Null at the home, which has no parts.</param>
+/// <param name="owner">Null at the home, which prepares no parts.</param>
 /// <param name="cuts">Null at an owner, as is <paramref name="deadlocks"/>.</param>
 internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owner, CutDesk? cuts, DirectDeadlocks? deadlocks)
 {

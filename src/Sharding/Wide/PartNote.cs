@@ -11,7 +11,7 @@ namespace Picodata.Sharding;
 /// <param name="Places">All replicasets that have a part, except the decider. Empty while a member runs an older version.</param>
 internal sealed record PartNote(string Decider, HashSet<(uint SpaceId, int Bucket)>? Buckets, IReadOnlyList<string> Places)
 {
-    /// <summary>Stands for the home as a decider. Its parts' records have no note.</summary>
+    /// <summary>Stands for the home as a decider. The records of its branches have no note.</summary>
     public const string Home = "";
 
     /// <summary>As <see cref="Transaction.TakeLocks"/> reads them. The writes alone would not tell a new primary of all.</summary>

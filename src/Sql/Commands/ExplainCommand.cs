@@ -120,7 +120,6 @@ internal sealed class ExplainCommand(
 
         // Nobody expects a query of the catalog alone to run elsewhere.
         if (unspread.Length == 0 && plan.Obstacle is { } home
-            && (plan.Keyed is not { LikelyRefusal: null } keyed || Array.Exists(keyed.Unkeyed, access => shards.HasBuckets(access.Table)))
             && used.Any(relation => relation is TableDef table && (table.Spread is not null || KeyedPlan.IsCopied(table))
                 && (table.Replicaset is not null || shards.SpreadsTier(table.Tier))))
         {

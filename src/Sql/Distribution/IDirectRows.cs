@@ -3,13 +3,16 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// An owner's rows of spread tables, for statements that run there without the home (docs/internals/direct.md). Thread-safe.
+/// A primary's rows, for statements that run there without their clients' sessions (docs/internals/direct.md). Thread-safe.
 /// To tickets, blocks and their parts, all statements of a client's round count as one, as those of a function do.
 /// </summary>
 public interface IDirectRows
 {
     /// <summary>This one, as maps name it.</summary>
     string Replicaset { get; }
+
+    /// <summary>True at the home's primary.</summary>
+    bool IsHome => false;
 
     /// <summary>What a statement may do from now on. To be taken before it is planned.</summary>
     IDirectTicket Begin();
@@ -101,6 +104,9 @@ public interface IDirectTicket
     /// <param name="known">The block's parts as its client knows them.</param>
     IShardedTransaction? Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) => null;
 
+    /// <summary>Undoes the statement at the other replicasets, and frees its locks there. False when a part has not confirmed it.</summary>
+    ValueTask<bool> TakeBackElsewhereAsync() => new(true);
+
     /// <summary>
     /// Makes the statement read the snapshot of its block. Call this before it uses the part's transaction. False when the cut is not
     /// open here, or definitions or maps may have changed since.
@@ -109,9 +115,6 @@ public interface IDirectTicket
 
     /// <summary>True when the statement may lock rows of a bucket here.</summary>
     bool IsHere(SpreadTable table, int bucket) => false;
-
-    /// <summary>False when the home is known to have no rows of a table.</summary>
-    bool HomeHasBuckets(SpreadTable table) => true;
 
     /// <summary>The other replicaset that has all these rows. Null when there is none, or that is not known.</summary>
     string? OtherOwnerOf(ShardAccess access) => null;

@@ -10,8 +10,8 @@ public interface IShards : ISpreadAccess
     /// <summary>True when any table is spread: then a REPEATABLE READ transaction, which has one moment for its whole life, begins here with its first statement, whatever that reads.</summary>
     bool HasSpread { get; }
 
-    /// <summary>True when the home has buckets of a table.</summary>
-    bool HasBuckets(SpreadTable table);
+    /// <summary>The name of the home replicaset.</summary>
+    string Home => "";
 
     /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
     bool SpreadsTier(string tier) => false;
@@ -56,6 +56,10 @@ public interface IShards : ISpreadAccess
 
     /// <summary>The <see cref="Transaction.Ticket"/> of each holder that a transaction waits for at another replicaset.</summary>
     IReadOnlyList<long> TicketsAwaitedBy(Transaction home) => [];
+
+    /// <summary>Takes the home's own part of a direct block. 40001 when it is lost.</summary>
+    /// <param name="statements">Those that its client knows of.</param>
+    IOwnPart AdoptOwn(Guid block, int statements) => throw new NotSupportedException("no direct statements run here");
 
     /// <summary>The home's transactions that have these tickets, each by its part at the home.</summary>
     IEnumerable<Transaction> HoldersOf(IEnumerable<long> tickets) => [];

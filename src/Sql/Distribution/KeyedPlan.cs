@@ -61,7 +61,7 @@ internal sealed class KeyedPlan
     public bool Writes => WrittenTables.Length > 0;
 
     /// <summary>Returns null for any other plan.</summary>
-    /// <param name="obstacle">Why it needs the home. With a result: why it is likely to, or does while the home has buckets.</param>
+    /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
     /// <param name="rowsOf">Estimates the rows of a space.</param>
     public static KeyedPlan? Of(
@@ -88,8 +88,7 @@ internal sealed class KeyedPlan
             return null;
         }
 
-        HomeObstacle? likely = found.Scanned.Count > 0 ? obstacle : root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
-        obstacle = likely ?? obstacle;
+        obstacle = found.Scanned.Count > 0 ? obstacle : root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
         return new KeyedPlan
         {
@@ -105,7 +104,7 @@ internal sealed class KeyedPlan
             LeadingDraw = found.Draws.Count == 1 && drawn is null ? LeadingDrawOf(root) : 0,
             KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            LikelyRefusal = likely?.Reason,
+            LikelyRefusal = obstacle?.Reason,
         };
     }
 

@@ -129,13 +129,13 @@ internal sealed class SessionTransaction(
     }
 
     /// <summary>Storage's transaction, begun when there is none.</summary>
-    public Transaction Ensure()
-    {
-        if (Storage is { } present)
-        {
-            return present;
-        }
+    public Transaction Ensure() => Storage ?? Begin(null);
 
+    /// <summary>Makes the home's part of a direct block storage's transaction. There must be none yet.</summary>
+    public void Adopt(Transaction part) => Begin(part);
+
+    private Transaction Begin(Transaction? adopted)
+    {
         if (!InBlock)
         {
             block.Modes = Modes;
@@ -144,7 +144,7 @@ internal sealed class SessionTransaction(
 
         answers.Begin();
         Number++;
-        Storage = round?.Open(InBlock, Modes) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
+        Storage = adopted ?? round?.Open(InBlock, Modes) ?? engine.Database.BeginTransaction(Isolation, IsReadOnly);
         Storage.IsDeferrable = Modes.IsDeferrable;
         return Storage;
     }
@@ -331,10 +331,11 @@ internal sealed class SessionTransaction(
     public void SetSavepoint(string name) => SetSavepoint(name, round?.Block?.Parts ?? []);
 
     /// <param name="parts">As <see cref="Savepoint.Parts"/>.</param>
-    public void SetSavepoint(string name, IReadOnlyList<BlockPart> parts)
+    /// <param name="mark">Its position in an adopted transaction; null for the present one.</param>
+    public void SetSavepoint(string name, IReadOnlyList<BlockPart> parts, TransactionMark? mark = null)
     {
         RunningStatement.CheckHeap();
-        TransactionMark? mark = (IsDirect ? Storage : Ensure())?.Mark();
+        mark ??= (IsDirect ? Storage : Ensure())?.Mark();
         savepoints.Add(new Savepoint(name, NextStamp(), mark, Elsewhere?.Savepoint() ?? 0, settings.Mark, AuditMark)
         {
             HasUserChanges = HasUserChanges,

@@ -17,14 +17,19 @@ public static class BackgroundLocking
 
     public static bool IsInBackground(this Transaction transaction) => transaction.BackgroundEnd is { Task.IsCompleted: false };
 
-    /// <summary>Returns the end of a background transaction in the way of a table's lock, or null if a client's conflicts too.</summary>
+    /// <summary>
+    /// Returns the end of a background or direct transaction in the way of a table's lock, or null if a session's conflicts too.
+    /// A direct one may have ended for its client already. Otherwise the wait makes its session adopt it.
+    /// </summary>
     internal static Task? EndOfBlocker(LockWait wait)
     {
         int conflicts = TableLock.ConflictsOf(wait.Mode, wait.Transaction.IsBranch);
         Transaction[] blockers = [.. wait.Transaction.Engine.Locks.BlockersOf(wait)];
-        return Array.Exists(blockers, blocker => !blocker.IsInBackground() && (ModesOf(blocker, wait.Space!) & conflicts) != 0)
+        bool IsOfSession(Transaction blocker) => !blocker.IsInBackground() && blocker.Ticket >= 0;
+        return Array.Exists(blockers, blocker => IsOfSession(blocker) && (ModesOf(blocker, wait.Space!) & conflicts) != 0)
+            || Array.Find(blockers, blocker => !IsOfSession(blocker)) is not { } first
             ? null
-            : Array.Find(blockers, IsInBackground)?.BackgroundEnd!.Task;
+            : (first.BackgroundEnd ?? (first.HeldRows.DirectEnd ??= new(TaskCreationOptions.RunContinuationsAsynchronously))).Task;
     }
 
     /// <summary>The modes that a transaction holds or wants, as a mask.</summary>

@@ -31,6 +31,26 @@ public static class DirectLocking
         }
     }
 
+    /// <summary>The transactions that a direct one waits for in this database. At the home, those of sessions have no tickets.</summary>
+    public static List<Transaction> BlockersOfDirect(this Database database, long ticket)
+    {
+        LockTable locks = database.Engine.Locks;
+        lock (database.Engine.Gate)
+        {
+            return [.. locks.Holders.Where(waiter => waiter.Ticket == ticket && ticket < 0).SelectMany(waiter => waiter.Blockers())];
+        }
+    }
+
+    /// <summary>Call this when a session adopts a direct transaction.</summary>
+    public static void EndDirect(this Transaction transaction)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            transaction.Ticket = 0;
+            transaction.DirectEnd?.TrySetResult();
+        }
+    }
+
     /// <summary>The table locks that direct transactions hold.</summary>
     public static List<TicketLock> DirectTableLocks(this Database database)
     {

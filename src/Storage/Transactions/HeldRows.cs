@@ -34,6 +34,9 @@ internal sealed class HeldRows
     /// <summary>Completes when all locks are freed. Null except for <see cref="BackgroundLocking"/>.</summary>
     public TaskCompletionSource? BackgroundEnd { get; set; }
 
+    /// <summary>Completes when a direct transaction has ended or is adopted. Null until somebody waits for that.</summary>
+    public TaskCompletionSource? DirectEnd { get; set; }
+
     /// <summary>False for a private step.</summary>
     /// <param name="before">The mode that the transaction held until this step.</param>
     public bool IsListed(int position, out LockKey key, out RowLockMode before)

@@ -260,6 +260,7 @@ internal sealed class LockTable
 
         transaction.HeldTables.Clear();
         transaction.BackgroundEnd?.TrySetResult();
+        transaction.DirectEnd?.TrySetResult();
         if (transaction.HolderIndex >= 0)
         {
             Transaction last = holders[^1];

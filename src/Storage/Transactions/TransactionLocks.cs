@@ -31,6 +31,9 @@ public sealed unsafe partial class Transaction
     /// <inheritdoc cref="HeldRows.BackgroundEnd"/>
     internal TaskCompletionSource? BackgroundEnd => heldRows?.BackgroundEnd;
 
+    /// <inheritdoc cref="HeldRows.DirectEnd"/>
+    internal TaskCompletionSource? DirectEnd => heldRows?.DirectEnd;
+
     public RowLockUse RowLockUse { get; set; }
 
     /// <summary>The number by which a coordinator knows this holder of locks; 0 for none. A direct transaction has a negative one.</summary>

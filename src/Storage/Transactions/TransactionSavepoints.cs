@@ -10,6 +10,14 @@ public sealed class TransactionMark
     internal int RowLocks { get; init; }
 
     internal int[] TableModes { get; init; } = [];
+
+    /// <summary>See <see cref="WithLocks"/>.</summary>
+    internal byte[] LateLocks { get; private init; } = [];
+
+    /// <summary>The same position, with locks that count as taken before it although the transaction has got them later.</summary>
+    /// <param name="locks">As <see cref="Transaction.TakeLocks"/> reads them.</param>
+    public TransactionMark WithLocks(byte[] locks) =>
+        new() { Writes = Writes, Deletions = Deletions, RowLocks = RowLocks, TableModes = TableModes, LateLocks = locks };
 }
 
 /// <summary>Savepoints of SQL: the locks that were taken behind one go with it.</summary>
@@ -43,6 +51,10 @@ public sealed partial class Transaction
         }
 
         DropEmptyOverlays();
+
+        // A second holder keeps the waiters away from the late locks, which are freed and taken again.
+        using Transaction? keeper = mark.LateLocks is [] ? null : new Transaction(engine, IsolationLevel.ReadCommitted, readOnly: false);
+        keeper?.TakeLocks(mark.LateLocks, _ => true, claimsRows: false);
         lock (engine.Gate)
         {
             engine.Locks.StopWaiting(this);
@@ -54,6 +66,11 @@ public sealed partial class Transaction
                 // what a serializable transaction has read still counts, so the table must stay what it is, and where it is
                 engine.Locks.ReleaseTables(this, mark.TableModes, keepsShared: isolation == IsolationLevel.Serializable);
             }
+        }
+
+        if (keeper is not null)
+        {
+            TakeLocks(mark.LateLocks, _ => true, claimsRows: false);
         }
     }
 

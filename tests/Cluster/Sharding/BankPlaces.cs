@@ -113,8 +113,8 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
     }
 }
 
-/// <summary>The home's side of leases, sequences and the questions of parts.</summary>
-internal sealed class HomeDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
+/// <summary>The home's side of leases, sequences, direct branches and the questions of parts.</summary>
+internal sealed class HomeDoor(Picodata.Sharding.Coordinator coordinator, Picodata.Sharding.HomeRows rows) : IPeerService
 {
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
         coordinator.AnswerPartAsync(arguments);
@@ -122,7 +122,8 @@ internal sealed class HomeDoor(Picodata.Sharding.Coordinator coordinator) : IPee
     public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         service == Picodata.Sharding.SequenceWire.Service
             ? coordinator.ServeSequencesAsync(opening, stream, cancel)
-            : coordinator.Leases.ServeAsync(TestOwner.Cluster, opening, stream, cancel);
+            : service != Picodata.Sharding.BranchService.Service ? coordinator.Leases.ServeAsync(TestOwner.Cluster, opening, stream, cancel)
+            : (rows.Service ?? throw new PeerException(PeerFailure.Refused, "the home has no lease")).ServeAsync(opening, stream, cancel);
 }
 
 /// <summary>Finds the network of a place by its name in front of the address.</summary>

@@ -65,7 +65,7 @@ public sealed class BlockSnapshotTests
         using TestBlock block = await BeginAtEastAsync(bank);
 
         arrival.SetResult();
-        await Poll.UntilAsync(() => copies.ReadAsync(east, () => Task.CompletedTask), "the announcement ends", pauseMs: 1);
+        await Poll.UntilAsync(() => copies.ReadAsync(east.Direct, () => Task.CompletedTask), "the announcement ends", pauseMs: 1);
 
         Assert.True(await block.TryRunAsync(Table, East, _ => default, copy: SystemSpaces.Space));
         Assert.False(await block.TryRunAsync(Table, East, _ => default, copy: SystemSpaces.Schema));
@@ -117,7 +117,7 @@ public sealed class BlockSnapshotTests
         await copies.RaiseAsync();
         foreach (IBankPlace place in bank.Places.Values)
         {
-            await Poll.UntilAsync(() => copies.ReadAsync(place, () => Task.CompletedTask), pauseMs: 1);
+            await Poll.UntilAsync(() => copies.ReadAsync(place.Direct, () => Task.CompletedTask), pauseMs: 1);
         }
 
         return bank;

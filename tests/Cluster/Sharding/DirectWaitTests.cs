@@ -56,6 +56,40 @@ public sealed class DirectWaitTests
     }
 
     [Fact]
+    public async Task A_block_fails_in_a_cycle_in_which_it_waits_for_a_row_of_the_home()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank, East);
+        using Transaction session = Begin(bank);
+        using IShardedTransaction rows = await BeginAsync(bank, session);
+        TestTables.Done(rows.Insert(Table, TestTables.Tuple(HomePartTests.AtHome, 0)));
+        Task atOwner = rows.Insert(Table, TestTables.Tuple(East, 0)).Wait!;
+
+        Assert.False(await LockAsync(block, HomePartTests.AtHome));
+
+        Assert.Equal(SqlStates.DeadlockDetected, block.Waits!.Error);
+        await block.RollbackAsync();
+        await atOwner.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task A_block_fails_in_a_cycle_in_which_a_session_waits_for_its_part_at_the_home()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank, HomePartTests.AtHome);
+        using Transaction session = Begin(bank);
+        using IShardedTransaction rows = await BeginAsync(bank, session);
+        TestTables.Done(rows.Insert(Table, TestTables.Tuple(East, 0)));
+        Task atHome = rows.Insert(Table, TestTables.Tuple(HomePartTests.AtHome, 0)).Wait!;
+
+        Assert.False(await LockAsync(block, East));
+
+        Assert.Equal(SqlStates.DeadlockDetected, block.Waits!.Error);
+        await block.RollbackAsync();
+        await atHome.WaitAsync(Patience);
+    }
+
+    [Fact]
     public async Task A_waiter_that_is_in_the_way_of_a_claim_is_left_to_the_home()
     {
         await using SpreadBank bank = await StartAsync();
@@ -79,7 +113,7 @@ public sealed class DirectWaitTests
     public void Only_waits_that_have_stood_together_are_a_deadlock(int milliseconds, bool isDeadlock)
     {
         var time = new ManualTime();
-        var search = new DirectDeadlocks(new LockHolders(new LockUpgrade(() => true)), time);
+        var search = new DirectDeadlocks(new LockHolders(new LockUpgrade(() => true)), _ => [], time);
         Assert.Empty(search.VictimsAmong("east", Stood, [new(-1, -2)]));
 
         time.Advance(TimeSpan.FromMilliseconds(milliseconds));
@@ -90,7 +124,7 @@ public sealed class DirectWaitTests
     [Fact]
     public void A_cycle_has_one_victim_and_its_other_waiters_go_on()
     {
-        var search = new DirectDeadlocks(new LockHolders(new LockUpgrade(() => true)), new ManualTime());
+        var search = new DirectDeadlocks(new LockHolders(new LockUpgrade(() => true)), _ => [], new ManualTime());
         List<TicketWait> east = [new(-1, -3), new(-9, -3)], west = [new(-3, -2), new(-2, -1), new(-8, -1)];
         Assert.Empty(search.VictimsAmong("east", Stood, east));
 

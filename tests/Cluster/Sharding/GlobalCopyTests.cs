@@ -17,9 +17,9 @@ public sealed class GlobalCopyTests
 
         await copies.RaiseAsync();
 
-        Assert.False(await copies.ReadAsync(East(bank), () => Task.CompletedTask));
+        Assert.False(await copies.ReadAsync(East(bank).Direct, () => Task.CompletedTask));
         arrival.SetResult();
-        await Poll.UntilAsync(() => copies.ReadAsync(East(bank), () => Task.CompletedTask), pauseMs: 1);
+        await Poll.UntilAsync(() => copies.ReadAsync(East(bank).Direct, () => Task.CompletedTask), pauseMs: 1);
         Assert.Equal(1, copies.Reads);
     }
 
@@ -31,7 +31,7 @@ public sealed class GlobalCopyTests
         East(bank).Owner.GlobalRowsCome = new TaskCompletionSource().Task;
         bool wasAdmitted = false;
 
-        bool isShown = await copies.ReadAsync(East(bank), () =>
+        bool isShown = await copies.ReadAsync(East(bank).Direct, () =>
         {
             wasAdmitted = true;
             return copies.RaiseAsync();
@@ -51,7 +51,7 @@ public sealed class GlobalCopyTests
         async Task RaiseAsync()
         {
             await copies.RaiseAsync();
-            await Poll.UntilAsync(() => copies.ReadAsync(East(bank), () => Task.CompletedTask), "the announcement ends", pauseMs: 1);
+            await Poll.UntilAsync(() => copies.ReadAsync(East(bank).Direct, () => Task.CompletedTask), "the announcement ends", pauseMs: 1);
         }
     }
 
@@ -64,7 +64,7 @@ public sealed class GlobalCopyTests
         // The claims of the moves have ended at the owner when it has seen the end of a later one.
         var copies = new SpreadCopies(bank);
         (await bank.Coordinator.AnnounceRowsAsync([SystemSpaces.Schema])).Dispose();
-        await Poll.UntilAsync(() => copies.ReadAsync(East(bank), () => Task.CompletedTask), pauseMs: 1);
+        await Poll.UntilAsync(() => copies.ReadAsync(East(bank).Direct, () => Task.CompletedTask), pauseMs: 1);
         return bank;
     }
 }

@@ -22,7 +22,7 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
         new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, FailoverTime)
         {
             Home = () => "home",
-            AddressOf = name => name,
+            AddressOf = name => name == "home" ? Address() : name,
             WaitCurrent = waitCurrent,
             FateOf = Calls.FateOf,
             Term = ++term,

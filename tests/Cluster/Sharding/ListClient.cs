@@ -8,13 +8,15 @@ using Picodata.Unit.Durability;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>One transaction of <see cref="SpreadLists"/>, whose statements are run as a session runs them: again when they had to wait, and shown when what they saw is durable.</summary>
-internal sealed class ListClient(SpreadBank bank, History history, HistoryTransaction noted, IsolationLevel isolation, CancellationToken kill) : IDisposable
+internal sealed class ListClient(
+    SpreadBank bank, History history, HistoryTransaction noted, IsolationLevel isolation, CancellationToken kill, TestBlock? block = null)
+    : IDisposable
 {
     private static readonly SpreadTable Spread = SpreadLists.Spread;
 
     private readonly Database database = bank.Home;
     private readonly Coordinator coordinator = bank.Coordinator;
-    private readonly Transaction home = bank.Home.BeginTransaction(isolation, readOnly: false);
+    private readonly Transaction home = block?.BeginAtHome(isolation) ?? bank.Home.BeginTransaction(isolation, readOnly: false);
     private readonly List<SeenList> reads = [];
     private readonly List<Append> appends = [];
     private IShardedTransaction? sharded;
@@ -22,7 +24,7 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
     private IShardedTransaction Sharded => sharded ??= coordinator.Begin(home, isolation);
 
     /// <summary>Before any statement.</summary>
-    public Task TakeOverAsync(TestBlock block) => block.HandOverAsync(Sharded);
+    public Task TakeOverAsync() => block!.HandOverAsync(Sharded);
 
     /// <summary>SELECT by the key.</summary>
     public Task ReadAsync(long key) => RunAsync(TableLockMode.Shared, Spread.ReadOf(key), readsHome: false, () =>

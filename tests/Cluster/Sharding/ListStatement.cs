@@ -15,7 +15,8 @@ internal sealed class ListStatement(long key, long? element)
 
     public WriteResult Run(Transaction transaction)
     {
-        (uint space, byte[] primary) = (SpreadLists.Spread.SpaceId, TestTables.Tuple(key));
+        (uint space, byte[] primary) =
+            (key < SpreadLists.FirstWhole ? SpreadLists.Spread.SpaceId : SpreadLists.Whole, TestTables.Tuple(key));
         if (element is not { } added)
         {
             seen = transaction.TryGet(space, 0, primary, out ReadOnlySpan<byte> found) ? SpreadLists.Read(found) : new SeenList(key, []);

@@ -21,7 +21,7 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
         {
             Parts = home?.Parts(Member.Database) ?? new PartOptions(),
         };
-        Direct = new OwnerSessions(Member.Database, service, home);
+        Direct = new OwnerSessions(Member.Database, () => service.Direct, home);
         set.Network.Listen(Member.Address, this);
     }
 

@@ -6,8 +6,8 @@ using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>Runs direct statements and blocks on one reign of an owner, in the steps of a session. Closed before the database is.</summary>
-internal sealed class OwnerSessions(Database database, BranchService service, HomeWay? home)
+/// <summary>Runs direct statements and blocks on one reign of a primary, in the steps of a session. Closed before the database is.</summary>
+internal sealed class OwnerSessions(Database database, Func<IDirectRows?> direct, HomeWay? home)
 {
     private const int MostStatements = 64;
 
@@ -22,13 +22,15 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     };
 
     /// <summary>True when the lease is there, with the maps of the bank's tables, and the home claims none of them.</summary>
-    public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table, writes: true));
+    public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => direct()!.Begin().Has(table, writes: true));
 
     /// <summary>True when the lease is there, and no announcement stands.</summary>
-    public bool HasVersion => service.Direct!.Begin() is { Version: not null } ticket && ticket.Has(SpreadLists.Spread, writes: false);
+    public bool HasVersion => direct()!.Begin() is { Version: not null } ticket && ticket.Has(SpreadLists.Spread, writes: false);
 
     /// <summary>The <see cref="Transaction.Ticket"/> of a direct transaction.</summary>
     public static long TicketOf(Guid id) => ~(BitConverter.ToInt64(id.ToByteArray()) & long.MaxValue);
+
+    public IDirectTicket Begin() => direct()!.Begin();
 
     /// <summary>Returns null when the home has to draw the value.</summary>
     public async Task<long?> DrawAsync(uint sequence)
@@ -61,9 +63,10 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
         && await TryRunAsync(ticket, body));
 
     /// <summary>The same for a statement of a block. False: the home has to take the block over.</summary>
+    /// <param name="table">Null for one that only the home has.</param>
     /// <param name="copy">A global table that it reads too; 0 for none.</param>
     public Task<bool> TryStepAsync(
-        Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default,
+        Guid id, int statements, SpreadTable? table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default,
         TestSnapshot? snapshot = null, uint copy = 0, TestWaits? waits = null) =>
         InSessionAsync(async rows =>
         {
@@ -151,7 +154,7 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
     });
 
     /// <inheritdoc cref="IDirectRows.WatchAsync"/>
-    public Task<bool> WatchAsync(Guid id) => service.Direct!.WatchAsync(id);
+    public Task<bool> WatchAsync(Guid id) => direct()!.WatchAsync(id);
 
     public async Task CloseAsync()
     {
@@ -228,14 +231,14 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
 
     private async Task<bool> InSessionAsync(Func<IDirectRows, Task<bool>> work)
     {
-        if (closing.IsCancellationRequested || !await running.WaitAsync(0))
+        if (closing.IsCancellationRequested || direct() is not { } rows || !await running.WaitAsync(0))
         {
             return false;
         }
 
         try
         {
-            return await work(service.Direct!);
+            return await work(rows);
         }
         finally
         {
@@ -243,11 +246,14 @@ internal sealed class OwnerSessions(Database database, BranchService service, Ho
         }
     }
 
-    private static async Task<IDirectTicket?> AdmitAsync(IDirectRows rows, SpreadTable table, byte[] key)
+    private static async Task<IDirectTicket?> AdmitAsync(IDirectRows rows, SpreadTable? table, byte[] key)
     {
-        await (rows.Begin().WaitForChanges([table.SpaceId]) ?? Task.CompletedTask);
+        await (rows.Begin().WaitForChanges(table is null ? [] : [table.SpaceId]) ?? Task.CompletedTask);
         IDirectTicket ticket = rows.Begin();
-        return ticket.Admits(table, BucketHash.Of(key, table.KeyInPrimary, table.BucketCount)) ? ticket : null;
+        bool admits = table is null
+            ? rows.IsHome && ticket.Version is not null
+            : ticket.Admits(table, BucketHash.Of(key, table.KeyInPrimary, table.BucketCount));
+        return admits ? ticket : null;
     }
 
     private async Task<bool> WaitDurableAsync(long number)

@@ -19,10 +19,10 @@ public sealed class SharedSequenceTests
             int requests = 0;
             bank.Calls.BeforeDraw = () =>
                 Interlocked.Increment(ref requests) == 1 && asked.TrySetResult() ? answer.Task : Task.CompletedTask;
-            Task<long?> first = sequences.DrawAsync(east, Ordered);
+            Task<long?> first = sequences.DrawAsync(east.Direct, Ordered);
             await asked.Task;
 
-            Task<long?>[] later = [.. Enumerable.Range(0, 10).Select(_ => sequences.DrawAsync(east, Ordered))];
+            Task<long?>[] later = [.. Enumerable.Range(0, 10).Select(_ => sequences.DrawAsync(east.Direct, Ordered))];
             answer.SetResult();
 
             Assert.Equal(Enumerable.Range(1, 11).Select(value => (long?)value), await Task.WhenAll([first, .. later]));
@@ -41,10 +41,10 @@ public sealed class SharedSequenceTests
             int requests = 0;
             bank.Calls.BeforeDraw = () =>
                 Interlocked.Increment(ref requests) == 1 && asked.TrySetResult() ? answer.Task : Task.CompletedTask;
-            Task<long?> first = sequences.DrawAsync(east, Ordered);
+            Task<long?> first = sequences.DrawAsync(east.Direct, Ordered);
             await asked.Task;
 
-            Task<long?> refused = east.Direct.DrawAsync(unknown), cached = sequences.DrawAsync(east, Cached);
+            Task<long?> refused = east.Direct.DrawAsync(unknown), cached = sequences.DrawAsync(east.Direct, Cached);
             answer.SetResult();
 
             Assert.Equal((1, null, 1), (await first, await refused, await cached));
@@ -58,12 +58,12 @@ public sealed class SharedSequenceTests
         (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync();
         await using (bank)
         {
-            Assert.Equal(1, await sequences.DrawAsync(east, Ordered));
+            Assert.Equal(1, await sequences.DrawAsync(east.Direct, Ordered));
 
             east.Network.Cut("home1:1", east.Address);
             east.Network.Mend("home1:1", east.Address);
 
-            Assert.Equal(2, await sequences.DrawAsync(east, Ordered));
+            Assert.Equal(2, await sequences.DrawAsync(east.Direct, Ordered));
         }
     }
 
@@ -75,9 +75,9 @@ public sealed class SharedSequenceTests
         {
             int requests = 0;
             bank.Calls.BeforeDraw = () => Task.FromResult(requests++);
-            Assert.Equal(1, await sequences.DrawAsync(east, Cached));
-            Assert.Equal(Cache + 1, await sequences.DrawAsync(bank.Places["west"], Cached));
-            Assert.Equal(2, await sequences.DrawAsync(east, Cached));
+            Assert.Equal(1, await sequences.DrawAsync(east.Direct, Cached));
+            Assert.Equal(Cache + 1, await sequences.DrawAsync(bank.Places["west"].Direct, Cached));
+            Assert.Equal(2, await sequences.DrawAsync(east.Direct, Cached));
             Assert.Equal(2, requests);
 
             (await bank.Coordinator.AnnounceChangeAsync()).Dispose();
@@ -114,7 +114,7 @@ public sealed class SharedSequenceTests
             long last = 0;
             for (Task lost = bank.LoseHomeAsync(); !lost.IsCompleted;)
             {
-                last = await sequences.DrawAsync(east, Ordered) ?? last;
+                last = await sequences.DrawAsync(east.Direct, Ordered) ?? last;
             }
 
             await bank.BeginReignAsync(Survival.Nothing);
@@ -126,7 +126,7 @@ public sealed class SharedSequenceTests
     private static async Task<long?> NextAsync(SpreadSequences sequences, IBankPlace place, uint sequence)
     {
         long? value = null;
-        await Poll.UntilAsync(async () => (value = await sequences.DrawAsync(place, sequence)) is not null, pauseMs: 1);
+        await Poll.UntilAsync(async () => (value = await sequences.DrawAsync(place.Direct, sequence)) is not null, pauseMs: 1);
         return value;
     }
 

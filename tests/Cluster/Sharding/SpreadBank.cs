@@ -41,6 +41,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private Database home = null!;
     private Coordinator coordinator = null!;
     private Owners owners = null!;
+    private (HomeRows Rows, OwnerSessions Sessions) atHome;
     private int term;
     private int directStatements, wideBlocks, coordinated;
 
@@ -68,6 +69,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     public TimeSpan FailoverTime { get; }
 
     public Dictionary<string, IBankPlace> Places { get; } = [];
+
+    /// <summary>Those that run direct statements: the owners, and last the home.</summary>
+    public string[] Primaries => [.. Places.Keys, "home"];
 
     public int Acknowledged => acknowledged.Count;
 
@@ -227,9 +231,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     public async Task<bool> TryDirectlyAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body)
     {
         await Task.Yield();
-        foreach (IBankPlace place in Places.Values)
+        foreach (string name in Primaries)
         {
-            if (await place.Direct.TryRunAsync(table, TestTables.Tuple(key), body))
+            if (await DirectAt(name).TryRunAsync(table, TestTables.Tuple(key), body))
             {
                 Interlocked.Increment(ref directStatements);
                 return true;
@@ -238,13 +242,15 @@ internal sealed class SpreadBank : IAsyncDisposable
         return false;
     }
 
-    public string AnyOwner(Random chance) => Places.Keys.ElementAt(chance.Next(Places.Count));
+    public OwnerSessions DirectAt(string name) => name == "home" ? atHome.Sessions : Places[name].Direct;
+
+    public string AnyOwner(Random chance) => chance.GetItems(Primaries, 1)[0];
 
     /// <inheritdoc cref="OwnerSessions.TryCoordinateAsync(SpreadStep)"/>
     public async Task<bool> TryCoordinateAsync(string owner, SpreadStep step)
     {
         await Task.Yield();
-        bool isDone = Places.GetValueOrDefault(owner) is { } place && await place.Direct.TryCoordinateAsync(step);
+        bool isDone = Primaries.Contains(owner) && await DirectAt(owner).TryCoordinateAsync(step);
         Interlocked.Add(ref coordinated, isDone ? 1 : 0);
         return isDone;
     }
@@ -372,8 +378,11 @@ internal sealed class SpreadBank : IAsyncDisposable
             MostUnheardWrites = 3,
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
         });
+        var way = new HomeWay("home", () => null, FailoverTime, Calls) { Definitions = Definitions };
+        var rows = new HomeRows(coordinator, TestOwner.Cluster, way.From(new MemoryNetwork(), "home", _ => default), NullLogger.Instance);
+        atHome = (rows, new OwnerSessions(home, () => rows.Service?.Direct, way));
         foreach (IBankPlace place in Places.Values)
-            place.Network.Listen($"home{term}:1", new HomeDoor(coordinator));
+            place.Network.Listen($"home{term}:1", new HomeDoor(coordinator, rows));
     }
 
     /// <summary>The way to the places for the coordinator of a reign.</summary>
@@ -395,6 +404,8 @@ internal sealed class SpreadBank : IAsyncDisposable
 
     private async Task CloseHomeAsync()
     {
+        await atHome.Sessions.CloseAsync();
+        await atHome.Rows.DisposeAsync();
         await coordinator.DisposeAsync();
         await owners.DisposeAsync();
         await Definitions.LeaveAsync();

@@ -28,7 +28,7 @@ internal sealed class SpreadCopies(SpreadBank bank)
         while (!end.IsCancellationRequested)
         {
             int pause = chance.Next(4);
-            await (writes ? RaiseAsync() : ReadAsync(chance.GetItems([.. bank.Places.Values], 1)[0], () => Surroundings.DelayAsync(pause)));
+            await (writes ? RaiseAsync() : ReadAsync(bank.DirectAt(bank.AnyOwner(chance)), () => Surroundings.DelayAsync(pause)));
             await Surroundings.DelayAsync(chance.Next(writes ? 12 : 2));
         }
     }
@@ -62,12 +62,12 @@ internal sealed class SpreadCopies(SpreadBank bank)
 
     /// <summary>Returns false when the owner leaves the statement to the home.</summary>
     /// <param name="beforeView">Runs after the statement has been admitted.</param>
-    public async Task<bool> ReadAsync(IBankPlace place, Func<Task> beforeView)
+    public async Task<bool> ReadAsync(OwnerSessions place, Func<Task> beforeView)
     {
         (long floor, long seen) = (0, 0);
         try
         {
-            if (!await place.Direct.TryReadCopyAsync(SystemSpaces.Schema, beforeView, Read))
+            if (!await place.TryReadCopyAsync(SystemSpaces.Schema, beforeView, Read))
             {
                 return false;
             }

@@ -215,7 +215,8 @@ internal sealed class SpreadLists(SpreadBank bank)
         }
 
         var statement = new ListStatement(key, (chance.Next(3) == 0) != noted.IsRepeatable ? null : noted.NextElement());
-        return await block.TryRunAsync(Spread, key, statement.Run, losesAnswer) && Note(statement.Reads, statement.Appends);
+        return await block.TryRunAsync(key < FirstWhole ? Spread : null, key, statement.Run, losesAnswer)
+            && Note(statement.Reads, statement.Appends);
 
         bool Note(IReadOnlyList<SeenList> reads, IReadOnlyList<Append> appends)
         {
@@ -241,7 +242,7 @@ internal sealed class SpreadLists(SpreadBank bank)
     {
         using var block = new TestBlock(bank) { Snapshot = noted.IsRepeatable ? new TestSnapshot() : null };
         int left = chance.Next(1, MostStatements + 1);
-        for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, FirstWhole) : key)
+        for (long key = chance.Next(1, Lists + 1); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, Lists + 1) : key)
         {
             // A history knows no snapshot that is older than its transaction's first statement.
             bool rollsBack = chance.Next(6) == 0 && block.Snapshot is not { Cut: null };
@@ -259,8 +260,8 @@ internal sealed class SpreadLists(SpreadBank bank)
             return;
         }
         IsolationLevel isolation = noted.IsRepeatable ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
-        using var client = new ListClient(bank, History, noted, isolation, kill);
-        await client.TakeOverAsync(block);
+        using var client = new ListClient(bank, History, noted, isolation, kill, block);
+        await client.TakeOverAsync();
         Interlocked.Add(ref adoptedBlocks, Math.Min(block.Owners, 1));
         for (; left > 0; left--)
             await RunAsync(client, chance);

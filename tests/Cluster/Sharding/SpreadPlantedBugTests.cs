@@ -61,6 +61,9 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
         [nameof(PlantedBugs.HidesDirectWaits)] = new DirectWaitTests().The_younger_of_two_blocks_that_wait_at_different_owners_fails,
         [nameof(PlantedBugs.WaitsBeforeClaim)] = new DirectWaitTests().A_waiter_that_is_in_the_way_of_a_claim_is_left_to_the_home,
+        [nameof(PlantedBugs.MissesSessionAtHome)] = new DirectWaitTests().A_block_fails_in_a_cycle_in_which_it_waits_for_a_row_of_the_home,
+        [nameof(PlantedBugs.HomeReadsPastMove)] =
+            new HomePartTests().A_statement_at_the_home_does_not_read_by_the_old_map_while_a_move_ends,
         [nameof(PlantedBugs.TrustsOldWaits)] =
             () => Task.Run(() => new DirectWaitTests().Only_waits_that_have_stood_together_are_a_deadlock(251, isDeadlock: false)),
     };

@@ -53,7 +53,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
         {
             await (setsAhead && chance.Next(DrawsForOneSet) == 0
                 ? SetAheadAsync()
-                : DrawAsync(chance.GetItems([.. bank.Places.Values], 1)[0], chance.Next(2) == 0 ? Ordered : Cached));
+                : DrawAsync(bank.DirectAt(bank.AnyOwner(chance)), chance.Next(2) == 0 ? Ordered : Cached));
             await Surroundings.DelayAsync(chance.Next(3));
         }
     }
@@ -77,10 +77,10 @@ internal sealed class SpreadSequences(SpreadBank bank)
     }
 
     /// <summary>Returns null when the owner leaves the draw to the home.</summary>
-    public async Task<long?> DrawAsync(IBankPlace place, uint sequence)
+    public async Task<long?> DrawAsync(OwnerSessions place, uint sequence)
     {
         long floor = Volatile.Read(ref floors[sequence]);
-        if (await place.Direct.DrawAsync(sequence) is not { } value)
+        if (await place.DrawAsync(sequence) is not { } value)
         {
             return null;
         }

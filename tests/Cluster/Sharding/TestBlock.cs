@@ -12,8 +12,10 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     private readonly Guid id = Surroundings.NewGuid();
     private readonly CancellationTokenSource lost = new();
 
-    /// <summary>The statements that were answered, by their owners. The first one decides.</summary>
+    /// <summary>The statements that were answered, by their owners. The home decides, or else the first one.</summary>
     private readonly OrderedDictionary<string, int> parts = [];
+
+    private IOwnPart? own;
 
     /// <summary>Null in READ COMMITTED.</summary>
     public TestSnapshot? Snapshot { get; init; }
@@ -30,13 +32,14 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     /// <param name="losesAnswer">The owner may run it, but the client does not hear of that.</param>
     /// <param name="copy">A global table that it reads too; 0 for none.</param>
     public async Task<bool> TryRunAsync(
-        SpreadTable table, long key, Func<Transaction, WriteResult> body, bool losesAnswer = false, uint copy = 0)
+        SpreadTable? table, long key, Func<Transaction, WriteResult> body, bool losesAnswer = false, uint copy = 0)
     {
         await Task.Yield();
-        foreach ((string name, IBankPlace place) in bank.Places)
+        foreach (string name in bank.Primaries)
         {
             int statements = parts.GetValueOrDefault(name);
-            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token, Snapshot, copy, Waits))
+            if (await bank.DirectAt(name)
+                .TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token, Snapshot, copy, Waits))
             {
                 if (!losesAnswer)
                 {
@@ -56,7 +59,7 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         await Task.Yield();
         int statements = parts.GetValueOrDefault(owner);
         BlockPart[] known = [.. parts.Where(part => part.Key != owner).Select(part => new BlockPart(part.Key, part.Value, true))];
-        BlockPart[]? kept = await bank.Places[owner].Direct.TryCoordinateAsync(id, statements, known, step, lost.Token, Snapshot);
+        BlockPart[]? kept = await bank.DirectAt(owner).TryCoordinateAsync(id, statements, known, step, lost.Token, Snapshot);
         if (kept is null || losesAnswer)
         {
             return false;
@@ -71,10 +74,11 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     /// <summary>False: the home has to take the block over.</summary>
     public async Task<bool> TryCommitAsync()
     {
-        (string decider, int statements) = parts.GetAt(0);
+        string decider = parts.ContainsKey("home") ? "home" : parts.GetAt(0).Key;
+        BlockPart[] others = [.. parts.Where(part => part.Key != decider).Select(part => new BlockPart(part.Key, part.Value, true))];
         try
         {
-            return await bank.Places[decider].Direct.TryCommitAsync(id, statements, [.. parts.Skip(1).Select(part => new BlockPart(part.Key, part.Value, HasWritten: true))]);
+            return await bank.DirectAt(decider).TryCommitAsync(id, parts[decider], others);
         }
         catch (DbException)
         {
@@ -83,7 +87,7 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         }
     }
 
-    public Task RollbackAsync() => Task.WhenAll(parts.Select(part => bank.Places[part.Key].Direct.RollbackAsync(id, part.Value)));
+    public Task RollbackAsync() => Task.WhenAll(parts.Select(part => bank.DirectAt(part.Key).RollbackAsync(id, part.Value)));
 
     public KeyValuePair<string, int>[] Savepoint() => [.. parts];
 
@@ -98,12 +102,17 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
                 parts.Remove(owner);
             }
 
-            await (kept < statements && isHeard() ? bank.Places[owner].Direct.RollbackAsync(id, statements, kept) : Task.CompletedTask);
+            await (kept < statements && isHeard() ? bank.DirectAt(owner).RollbackAsync(id, statements, kept) : Task.CompletedTask);
         }
     }
 
     /// <summary>False when the part at this owner needs the home.</summary>
-    public Task<bool> WatchAsync(string owner) => bank.Places[owner].Direct.WatchAsync(id);
+    public Task<bool> WatchAsync(string owner) => bank.DirectAt(owner).WatchAsync(id);
+
+    /// <summary>The transaction in which the home goes on. Call <see cref="HandOverAsync"/> next.</summary>
+    public Transaction BeginAtHome(IsolationLevel isolation) => parts.TryGetValue("home", out int statements)
+        ? (own = bank.Coordinator.AdoptOwn(id, statements)).Transaction
+        : bank.Home.BeginTransaction(isolation, readOnly: false);
 
     public async Task HandOverAsync(IShardedTransaction home)
     {
@@ -112,12 +121,14 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
             throw new DbException(SqlStates.SerializationFailure, "the snapshot has ended");
         }
 
-        foreach ((string owner, int statements) in parts)
+        foreach ((string owner, int statements) in parts.Where(part => part.Key != "home"))
         {
             IAdoptedPart part = await home.AdoptAsync(owner, id, statements, [], CancellationToken.None);
             part.Advance();
             await part.ConfirmAsync();
         }
+
+        own?.ConfirmAdoption();
     }
 
     public void Dispose() => lost.Cancel();

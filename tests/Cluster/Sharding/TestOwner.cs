@@ -132,7 +132,8 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         {
             Fragments = () => Fragments, Parts = home?.Parts(Database) ?? new PartOptions(),
         };
-        Direct = new OwnerSessions(Database, service, home);
+        IDirectRows? direct = service.Direct;
+        Direct = new OwnerSessions(Database, () => direct, home);
         Network.Listen(Address, this);
     }
 

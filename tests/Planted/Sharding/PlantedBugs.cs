@@ -181,4 +181,13 @@ internal static class PlantedBugs
 
     /// <summary>A direct statement goes on waiting for a row although a claim waits for it.</summary>
     public static bool WaitsBeforeClaim { get; set; }
+
+    /// <summary>A direct statement at the home goes on by the old map while a move commits.</summary>
+    public static bool HomeReadsPastMove { get; set; }
+
+    /// <summary>A direct statement that reads at several places uses the home's newest rows instead of the cut's.</summary>
+    public static bool HomeReadsOutsideCut { get; set; }
+
+    /// <summary>The search for deadlocks misses a direct statement's wait for a session's lock on the home's rows.</summary>
+    public static bool MissesSessionAtHome { get; set; }
 }

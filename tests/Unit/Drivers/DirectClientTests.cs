@@ -189,11 +189,11 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         public DirectOwner? Nearest => null;
 
-        public DirectOwner? AnyOwner => null;
+        public DirectOwner? Home => null;
 
         public DirectOwner OwnerOf(SpreadTable table, int bucket, KeyFinder finder) => Find("a");
 
-        public DirectOwner CoordinatorOf(string tier) => Find("a");
+        public DirectOwner CoordinatorOf(string tier, bool prefersHome) => Find("a");
 
         public DirectOwner? PrimaryOf(string replicaset) => null;
 

@@ -24,7 +24,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? Nearest => Now!.Nearest;
 
-    public DirectOwner? AnyOwner => Now!.Any;
+    public DirectOwner? Home => Now!.Home;
 
     public TimeSpan BlockTime => SpreadRows.FailoverTimeOf(member) / 10;
 
@@ -32,7 +32,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectSessions? Sessions => sql.Direct;
 
-    public IDirectRows? OwnRows => (sql.Beside as BranchService)?.Direct;
+    public IDirectRows? OwnRows => (sql.Beside is Coordination home ? home.Rows.Service : sql.Beside as BranchService)?.Direct;
 
     public INotificationCourier Courier { get; } = new NotificationCalls(here, member, sql);
 
@@ -48,7 +48,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
             var settled => settled?.Owner,
         };
 
-    public DirectOwner? CoordinatorOf(string tier) => Now!.Tiers.GetValueOrDefault(tier)?.Coordinator;
+    public DirectOwner? CoordinatorOf(string tier, bool prefersHome) => Now!.Tiers.GetValueOrDefault(tier)?.CoordinatorOf(prefersHome);
 
     public DirectOwner? PrimaryOf(string replicaset) => Now!.Placed.GetValueOrDefault(replicaset);
 
@@ -67,7 +67,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         var primaries = model.Replicasets.Keys.Select(Locate).OfType<DirectOwner>()
             .ToDictionary(owner => owner.Replicaset, StringComparer.Ordinal);
         bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
-        var placed = primaries.Where(primary => model.HasPlacedTables(primary.Key)).ToDictionary(StringComparer.Ordinal);
+        var placed = primaries.Where(primary => !primary.Value.IsHome && model.HasPlacedTables(primary.Key))
+            .ToDictionary(StringComparer.Ordinal);
         InstanceRow? self = member.SelfIfKnown;
         DirectOwner? nearest = self is null ? null : primaries.GetValueOrDefault(self.ReplicasetName);
 
@@ -75,14 +76,14 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
         var tiers = model.Buckets.GroupBy(row => row.Tier).Where(rows => isUpgraded && model.Tiers.ContainsKey(rows.Key))
             .Select(rows => KeyValuePair.Create(rows.Key, new TierOwners(model.Tiers[rows.Key], rows, primaries, nearest)))
-            .Where(tier => tier.Value.Holders.Length > 0).ToDictionary(StringComparer.Ordinal);
+            .Where(tier => tier.Value.IsSpread).ToDictionary(StringComparer.Ordinal);
         return new Owners(image, maySpread, primaries, tiers, placed, nearest, new(model, self));
 
         DirectOwner? Locate(string replicaset) =>
-            replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
+            model.ReignOf(replicaset) is { } reign
             && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary)
             && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address
-                ? new DirectOwner(replicaset, address)
+                ? new DirectOwner(replicaset, address) { IsHome = replicaset == model.DataReplicaset }
                 : null;
     }
 
@@ -124,16 +125,14 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
     }
 
-    /// <param name="All">For each replicaset but the home, what <see cref="Find"/> gives.</param>
+    /// <param name="All">For each replicaset, what <see cref="Find"/> gives.</param>
     /// <param name="Tiers">Those with buckets at other replicasets than the home.</param>
     /// <param name="Placed">For each replicaset with placed tables, what <see cref="PrimaryOf"/> gives.</param>
     private sealed record Owners(
         CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner> All, Dictionary<string, TierOwners> Tiers,
         Dictionary<string, DirectOwner> Placed, DirectOwner? Nearest, ReplicaChoice Replicas)
     {
-        /// <summary>Each instance chooses one by chance, so that they do not all turn to the same.</summary>
-        public DirectOwner? Any { get; } =
-            Tiers.Values.SelectMany(tier => tier.Holders).Concat(Placed.Values).Distinct().Shuffle().FirstOrDefault();
+        public DirectOwner? Home { get; } = All.Values.FirstOrDefault(primary => primary.IsHome);
 
         public bool Include(string address) => Replicas.Includes(address) || All.Values.Any(known => known.Address == address);
     }

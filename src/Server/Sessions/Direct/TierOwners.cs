@@ -7,8 +7,8 @@ namespace Picodata.Server;
 internal sealed class TierOwners
 {
     private readonly (DirectOwner? Owner, bool IsMoving)[] buckets;
+    private readonly DirectOwner? coordinator, home;
 
-    /// <param name="primaries">Of the replicasets other than the home.</param>
     /// <param name="nearest">That of this instance's replicaset.</param>
     public TierOwners(TierRow tier, IEnumerable<BucketRow> rows, Dictionary<string, DirectOwner> primaries, DirectOwner? nearest)
     {
@@ -21,17 +21,18 @@ internal sealed class TierOwners
             named.UnionWith([current, primaries.GetValueOrDefault(row.Owner)]);
         }
 
-        Holders = [.. named.OfType<DirectOwner>()];
+        IsSpread = named.Any(holder => holder is { IsHome: false });
 
         // Each instance chooses by chance, so that they do not all turn to the same one.
-        Coordinator = named.Contains(null) ? null : named.Contains(nearest) ? nearest : Holders.Shuffle().FirstOrDefault();
+        coordinator = named.Contains(null) ? null : named.Contains(nearest) ? nearest : named.Shuffle().FirstOrDefault();
+        home = coordinator is null ? null : named.FirstOrDefault(holder => holder!.IsHome);
     }
 
-    /// <summary>Those that have buckets, or are getting some.</summary>
-    public DirectOwner[] Holders { get; }
+    /// <summary>True when a primary outside the home has buckets, or is getting some.</summary>
+    public bool IsSpread { get; }
 
     /// <inheritdoc cref="IDirectPlaces.CoordinatorOf"/>
-    public DirectOwner? Coordinator { get; }
+    public DirectOwner? CoordinatorOf(bool prefersHome) => (prefersHome ? home : null) ?? coordinator;
 
     /// <summary>A bucket moves table by table. So while it does, only a table's own map tells where its rows are.</summary>
     public (DirectOwner? Owner, bool IsMoving) Of(int bucket) => bucket <= buckets.Length ? buckets[bucket - 1] : default;

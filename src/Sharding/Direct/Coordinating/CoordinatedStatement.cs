@@ -12,7 +12,7 @@ internal sealed class CoordinatedStatement
 {
     private readonly DirectTicket ticket;
     private readonly OwnerReign reign;
-    private readonly TimeSpan patience;
+    private readonly PeerOwners others;
     private readonly JoinedParts parts;
     private readonly OwnerCoordinator coordinator;
     private readonly ShardedTransaction rows;
@@ -20,8 +20,8 @@ internal sealed class CoordinatedStatement
     /// <param name="known">The block's parts as its client knows them.</param>
     public CoordinatedStatement(DirectRows owner, DirectTicket ticket, Transaction local, Guid block, IReadOnlyList<BlockPart> known)
     {
-        (this.ticket, reign, parts) = (ticket, owner.Reign, new JoinedParts(block, known));
-        patience = owner.Others.Patience;
+        (this.ticket, reign, parts) = (ticket, owner.Reign, new JoinedParts(block, known, owner.Others.IsHome));
+        others = owner.Others;
         coordinator = new OwnerCoordinator(reign, owner.Others, parts);
         rows = ticket.Snapshot is { } snapshot
             ? ShardedTransaction.InSnapshot(coordinator, local, snapshot.Cut)
@@ -78,7 +78,9 @@ internal sealed class CoordinatedStatement
                 return await ticket.CommitHereAsync(local).ConfigureAwait(false);
             }
 
-            if (!Note(MayDecide(local, tables)) || !ticket.AdmitsWrites(local, 0))
+            // The home prepares no part, so only it could decide.
+            if (!Note(!Array.Exists(Kept, part => others.IsHome(part.Owner)), HomeReason.HomeBucket)
+                || !Note(MayDecide(local, tables)) || !ticket.AdmitsWrites(local, 0))
             {
                 return null;
             }
@@ -94,20 +96,20 @@ internal sealed class CoordinatedStatement
         }
         finally
         {
-            await parts.TakeBackAsync().ConfigureAwait(false);
+            await WithinPatienceAsync(parts.TakeBackAsync()).ConfigureAwait(false);
         }
     }
 
-    private bool Note(bool mayStay)
+    private bool Note(bool mayStay, HomeReason otherwise = HomeReason.OtherRows)
     {
-        coordinator.Refusal ??= mayStay ? null : HomeReason.OtherRows;
+        coordinator.Refusal ??= mayStay ? null : otherwise;
         return mayStay;
     }
 
     /// <summary>Silence counts as a refusal.</summary>
     private async ValueTask<bool> WithinPatienceAsync(Task<bool> call)
     {
-        await reign.Time.PauseAsync(patience, call).ConfigureAwait(false);
+        await reign.Time.PauseAsync(others.Patience, call).ConfigureAwait(false);
         return call.IsCompleted && await call.ConfigureAwait(false);
     }
 
@@ -116,5 +118,5 @@ internal sealed class CoordinatedStatement
 #if PLANTED_BUGS
         PlantedBugs.DecidesWithoutBuckets ||
 #endif
-        local.HasWrites || Array.Exists(tables, ticket.HasBuckets);
+        local.HasWrites || ticket.Rows.IsHome || Array.Exists(tables, ticket.HasBuckets);
 }

@@ -9,10 +9,10 @@ namespace Picodata.Sharding;
 ///
 /// 1. All parts keep the statement, or none does.
 /// 2. A part that the client knows of is free again before the client hears anything, unless its owner is silent. The block's next step
-///    would otherwise find it lost.
+///    would otherwise find it lost. So is a part at the home, where the repeated statement would meet its own locks.
 /// </summary>
 /// <param name="known">The block's parts as its client knows them.</param>
-internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
+internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known, Predicate<string> isHome)
 {
     private readonly List<(Place Place, int Statements)> joined = [];
 
@@ -43,8 +43,8 @@ internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
     }
 
     /// <summary>
-    /// Takes the statement back, also where it was kept. It waits only for the parts that the client knows of, and returns true when all
-    /// these have confirmed it.
+    /// Takes the statement back, also where it was kept. It waits only for the parts of rule 2, and returns true when all these have
+    /// confirmed it.
     /// </summary>
     public async Task<bool> TakeBackAsync()
     {
@@ -58,7 +58,7 @@ internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known)
             }
 #endif
             Task<bool> answer = TryAsync(TakeBackAt(place));
-            awaited.AddRange(statements > 0 ? [answer] : []);
+            awaited.AddRange(statements > 0 || (place.Ticket != 0 && isHome(place.Owner.Name)) ? [answer] : []);
         }
 
         Kept = [];

@@ -5,14 +5,14 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// An owner as the coordinator of one direct statement (docs/internals/direct.md). Used by one thread at a time.
+/// A primary as the coordinator of one direct statement (docs/internals/direct.md). Used by one thread at a time.
 ///
 /// The statement's table locks here keep the home's claims waiting, and its ticket fails if a map or a definition may have changed.
 /// So nothing here looks at either again.
 /// </summary>
 internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, JoinedParts parts) : ICoordinator
 {
-    public string Here => reign.Wire.Replicaset;
+    public string Here => peers.Replicaset;
 
     public TimeProvider Time => reign.Time;
 
@@ -38,8 +38,8 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
     /// <summary>The mover claims the buckets of its keys at their owners, so no part can write them.</summary>
     public BucketKeys? KeysOf(uint spaceId) => null;
 
-    public async ValueTask<Place> BeginAsync(string owner, IsolationLevel isolation, CancellationToken cancel) => peers.IsHome(owner)
-        ? throw Refuse(HomeReason.HomeBucket)
+    public async ValueTask<Place> BeginAsync(string owner, IsolationLevel isolation, CancellationToken cancel) => owner == PartNote.Home
+        ? throw Refuse(HomeReason.Unavailable)
         : parts.Join(await Owner(owner).BeginAsync(isolation, cancel).ConfigureAwait(false));
 
     public async ValueTask OpenHereAsync(ReadScope scope, Transaction local, CancellationToken cancel)

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Picodata.Sharding;
 
-/// <summary>The streams, cuts, maps and lock holders of all statements that an owner's primary coordinates. Thread-safe.</summary>
+/// <summary>The streams, cuts, maps and lock holders of all direct statements that a primary coordinates. Thread-safe.</summary>
 internal sealed class PeerOwners : IAsyncDisposable
 {
     private readonly CancellationTokenSource life = new();
@@ -56,7 +56,10 @@ internal sealed class PeerOwners : IAsyncDisposable
     /// <summary>How long the end of a statement waits for other parts. A block must reach the home well within a lease.</summary>
     public TimeSpan Patience => peers.FailoverTime / 4;
 
-    public bool IsHome(string replicaset) => replicaset == PartNote.Home || replicaset == peers.Home();
+    /// <summary>This one.</summary>
+    public string Replicaset => peers.Replicaset;
+
+    public bool IsHome(string replicaset) => replicaset == peers.Home();
 
     public Owner Owner(string name) => known.Get(name);
 

@@ -17,23 +17,34 @@ internal sealed class BlockTakeover(
         {
             transaction.OpenBlock(block);
             counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+
+            // The home's own part becomes the session's transaction, so it comes first.
+            string? home = engine.Options.Shards?.Home;
+            BlockPart here = block.Parts.FirstOrDefault(part => part.Owner == home);
+            IOwnPart? own = null;
+            if (here.Statements > 0)
+            {
+                Try(here, () => transaction.Adopt((own = engine.Options.Shards!.AdoptOwn(block.Id, here.Statements)).Transaction));
+            }
+
             if (block.Snapshot is { } snapshot && !transaction.EnsureElsewhere(engine.Options.Shards!).TryAdoptSnapshot(snapshot.Cut))
             {
-                loss = new DbException(
+                loss ??= new DbException(
                     SqlStates.SerializationFailure, "the snapshot of the transaction is no longer available",
                     "an instance or a connection between instances has failed, or has stalled", "run the transaction again");
             }
 
             // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
             List<(BlockPart Part, IAdoptedPart Adopted)> parts = [];
-            foreach (BlockPart part in block.Parts)
+            foreach (BlockPart part in block.Parts.Where(part => part.Owner != home))
             {
                 int[] savepoints = [.. block.Savepoints.Select(savepoint => BlockState.StatementsIn(savepoint.Parts, part.Owner))];
                 await TryAsync(part, async () => parts.Add((part, await AdoptAsync(part, savepoints).ConfigureAwait(false))))
                     .ConfigureAwait(false);
             }
 
-            Replay(block, parts.ConvertAll(part => part.Adopted));
+            Replay(block, own, parts.ConvertAll(part => part.Adopted));
+            Try(here, () => own?.ConfirmAdoption());
             foreach ((BlockPart part, IAdoptedPart adopted) in parts)
             {
                 await TryAsync(part, adopted.ConfirmAsync).ConfigureAwait(false);
@@ -60,11 +71,17 @@ internal sealed class BlockTakeover(
     }
 
     /// <summary>Takes the parts' locks between the right savepoints.</summary>
-    private void Replay(BlockState block, List<IAdoptedPart> parts)
+    private void Replay(BlockState block, IOwnPart? own, List<IAdoptedPart> parts)
     {
+        List<byte> given = [];
         try
         {
-            carried.Replay(block, () => parts.ForEach(part => part.Advance()));
+            carried.Replay(block, savepoint =>
+            {
+                parts.ForEach(part => given.AddRange(part.Advance()));
+                return savepoint is null ? null
+                    : own?.MarkAfter(BlockState.StatementsIn(savepoint.Parts, engine.Options.Shards!.Home)).WithLocks([.. given]);
+            });
         }
         catch (DbException full)
         {
@@ -72,7 +89,18 @@ internal sealed class BlockTakeover(
         }
     }
 
-    /// <summary>A block can continue without a part that has only read.</summary>
+    private void Try(BlockPart part, Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (DbException failure)
+        {
+            NoteLoss(part, failure);
+        }
+    }
+
     private async Task TryAsync(BlockPart part, Func<Task> step)
     {
         try
@@ -81,9 +109,12 @@ internal sealed class BlockTakeover(
         }
         catch (Exception failure) when (failure is DbException or OperationCanceledException)
         {
-            loss ??= !part.HasWritten ? null
-                : work.Told(failure, null) as DbException
-                    ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
+            NoteLoss(part, failure);
         }
     }
+
+    /// <summary>A block can continue without a part that has only read.</summary>
+    private void NoteLoss(BlockPart part, Exception failure) => loss ??= !part.HasWritten ? null
+        : work.Told(failure, null) as DbException
+            ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
 }

@@ -1,3 +1,5 @@
+using Picodata.Storage;
+
 namespace Picodata.Sql;
 
 /// <summary>
@@ -16,13 +18,16 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     /// Repeats them in their order, so that each rollback undoes the right ones. Throws 53200 when the memory for them is lacking.
     /// </summary>
     /// <param name="block">The session has opened it. Null when the client has none.</param>
-    /// <param name="beginStage">Called before each savepoint, and once for what follows the last one.</param>
-    public void Replay(BlockState? block, Action? beginStage = null)
+    /// <param name="beginStage">
+    /// Called before each savepoint, and with null for what follows the last one. Returns the savepoint's position in the local
+    /// transaction, or null for the present one.
+    /// </param>
+    public void Replay(BlockState? block, Func<BlockSavepoint?, TransactionMark?>? beginStage = null)
     {
         for (int stage = 0, repeated = 0, sent = 0; stage <= block?.Savepoints.Count; stage++)
         {
             BlockSavepoint? savepoint = stage < block.Savepoints.Count ? block.Savepoints[stage] : null;
-            beginStage?.Invoke();
+            TransactionMark? mark = beginStage?.Invoke(savepoint);
             for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
             {
                 settings.Repeat(block.Settings[repeated]);
@@ -43,7 +48,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
 
             if (savepoint is not null)
             {
-                transaction.SetSavepoint(savepoint.Name, savepoint.Parts);
+                transaction.SetSavepoint(savepoint.Name, savepoint.Parts, mark);
             }
         }
 

@@ -101,13 +101,12 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         HomeReason.Unavailable);
 
     /// <summary>
-    /// A run that may read any bucket is left to a home that has some. So is one in a stable function that shares its caller's view: other
-    /// owners would show it newer rows than this one.
+    /// A run in a stable function that shares its caller's view is left to the client's session: other owners would show it newer rows
+    /// than this one.
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
         List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, Draws.DrawnFor(keyed));
-        refusal.Require(!accesses.Exists(access => access.IsUnkeyed && Ticket.HomeHasBuckets(access.Table)), HomeReason.NoKey);
 
         // Another owner would draw new values, and leave a gap.
         if (mayTravel && Draws.Drawn is [] && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))

@@ -211,17 +211,13 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 
-    /// <summary>Returns false when another part of the block has not confirmed it.</summary>
+    /// <summary>Returns false when another part has not confirmed it.</summary>
     private async ValueTask<bool> TakeBackAsync()
     {
         using IDirectBlock? entered = part;
-        if (entered is null)
-        {
-            elsewhere?.Dispose();
-            storage?.Dispose();
-        }
-
+        using Transaction? own = entered is null ? storage : null;
+        bool hasOthers = elsewhere is not null;
         (part, storage, elsewhere) = (null, null, null);
-        return entered is null || await entered.TakeBackAsync(Ticket).ConfigureAwait(false);
+        return await (entered?.TakeBackAsync(Ticket) ?? (hasOthers ? Ticket.TakeBackElsewhereAsync() : new(true))).ConfigureAwait(false);
     }
 }

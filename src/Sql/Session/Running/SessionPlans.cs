@@ -274,8 +274,8 @@ internal sealed class SessionPlans(
         };
         PlanNode whole = planner.Plan(bound);
         HomeObstacle? obstacle = null;
-        KeyedPlan? keyed = engine.IsStandby || (!isOfKey && variables is null)
-            ? KeyedPlan.Of(bound, whole, catalog.Catalog, spread.RowsOf, out obstacle)
+        KeyedPlan? keyed = engine.IsStandby || transaction.IsDirect || (!isOfKey && variables is null)
+            ? KeyedPlan.Of(bound, whole, catalog.Catalog, space => engine.Database.Statistics(space).Rows, out obstacle)
             : null;
 
         // Most plans of an owner read its own rows, for which fragments only cost time. Wide ones read those of others.

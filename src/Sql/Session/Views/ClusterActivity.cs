@@ -52,8 +52,10 @@ internal sealed class ClusterActivity(
     public IEnumerable<int> BlockersOf(int processId)
     {
         SqlSession? waiter = engine.Sessions.Find(processId);
-        IReadOnlyList<long> tickets = waiter is not null && engine.Options.Shards is { HasSpread: true } ? TicketsAwaitedBy(waiter) : [];
-        List<Transaction?> blockers = [.. waiter?.Activity.Storage?.Blockers() ?? [], .. engine.Options.Shards?.HoldersOf(tickets) ?? []];
+        List<Transaction?> blockers = [.. waiter?.Activity.Storage?.Blockers() ?? []];
+        IReadOnlyList<long> tickets =
+            waiter is not null && engine.Options.Shards is { HasSpread: true } ? TicketsAwaitedBy(waiter, blockers) : [];
+        blockers.AddRange(engine.Options.Shards?.HoldersOf(tickets) ?? []);
         List<int> advisory = engine.AdvisoryLocks.BlockersOf(processId);
         if (blockers.Count + tickets.Count + advisory.Count == 0)
         {
@@ -86,19 +88,22 @@ internal sealed class ClusterActivity(
     private SessionEntry WithAdvisoryWait(int processId, SessionEntry entry) =>
         engine.AdvisoryLocks.IsWaiting(processId) ? entry with { IsWaiting = true, AwaitedLock = "advisory" } : entry;
 
-    private IReadOnlyList<long> TicketsAwaitedBy(SqlSession session)
+    /// <param name="blockers">Receives the transactions that a direct statement waits for at the home.</param>
+    private IReadOnlyList<long> TicketsAwaitedBy(SqlSession session, List<Transaction?> blockers)
     {
         if (session.Activity.Storage is { } own)
         {
             // A conflict does not name all direct transactions, but their owners can.
             IShards shards = engine.Options.Shards!;
-            return shards.TicketsAwaitedBy(own) is var named && !named.Contains(0)
+            long[] named = [.. shards.TicketsAwaitedBy(own), .. own.Blockers().Select(here => here.Ticket).Where(ticket => ticket < 0)];
+            return !named.Contains(0)
                 ? named
                 : [.. named, .. Ask().Waits.Where(wait => shards.HoldersOf([wait.Waiter]).Contains(own)).Select(wait => wait.Holder)];
         }
 
         DirectWork work = Ask();
         long ticket = work.Waits.Count == 0 ? 0 : work.Clients.Find(client => client.SessionKey == session.DirectKey).LockTicket;
+        blockers.AddRange(engine.Database.BlockersOfDirect(ticket));
         return [.. work.Waits.Where(wait => wait.Waiter == ticket).Select(wait => wait.Holder)];
     }
 

@@ -32,6 +32,7 @@ internal sealed class ModelledCluster : ITierPlaces, IAsyncDisposable
     private readonly List<ModelledOwner> owners = [];
     private readonly Queue<long>[] newKeys;
     private Owners? branches;
+    private (HomeRows Rows, OwnerSessions Sessions) atHome;
     private long lastKey;
 
     private ModelledCluster(int replicasets, Prices prices)
@@ -67,6 +68,8 @@ internal sealed class ModelledCluster : ITierPlaces, IAsyncDisposable
 
     public ModelledOwner OwnerAt(int replicaset) => owners[replicaset - 1];
 
+    public OwnerSessions DirectAt(int replicaset) => replicaset == Home ? atHome.Sessions : OwnerAt(replicaset).Direct;
+
     /// <summary>A key in the buckets of a replicaset that no row has yet. So clients never wait for each other's locks.</summary>
     public long NewKeyAt(int replicaset)
     {
@@ -85,6 +88,8 @@ internal sealed class ModelledCluster : ITierPlaces, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await atHome.Sessions.CloseAsync();
+        await atHome.Rows.DisposeAsync();
         await Coordinator.DisposeAsync();
         await branches!.DisposeAsync();
         await Task.WhenAll(owners.Select(owner => owner.DisposeAsync().AsTask()));
@@ -125,7 +130,10 @@ internal sealed class ModelledCluster : ITierPlaces, IAsyncDisposable
 
         definitions.BeginChange();
         await definitions.FollowAsync(home);
-        network.Listen(HomeName, new HomeDoor(Coordinator));
+        OwnerPeers peers = ModelledOwner.PeersOf(HomeName, NetworkOf(Home), _ => default);
+        var rows = new HomeRows(Coordinator, TestOwner.Cluster, peers, NullLogger.Instance);
+        atHome = (rows, new OwnerSessions(home, () => rows.Service?.Direct, home: null));
+        network.Listen(HomeName, new HomeDoor(Coordinator, rows));
     }
 
     private async Task<Database> OpenAsync(int replicaset)

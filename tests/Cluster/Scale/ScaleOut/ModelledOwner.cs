@@ -17,23 +17,26 @@ internal sealed class ModelledOwner : IPeerService, IAsyncDisposable
 
     public ModelledOwner(string name, Database database, IPeerNetwork network, BankDefinitions definitions)
     {
-        var peers = new OwnerPeers(name, network, () => HomeName, FailoverTime)
-        {
-            Home = () => HomeName,
-            AddressOf = replicaset => replicaset,
-            WaitCurrent = cancel => definitions.CatchUpAsync(database, cancel),
-            Term = 1,
-        };
+        OwnerPeers peers = PeersOf(name, network, cancel => definitions.CatchUpAsync(database, cancel));
         this.database = database;
         service = new BranchService(
             database, TestOwner.Cluster, (version, cancel) => definitions.BringAsync(database, version, cancel), peers, Surroundings.Time,
             NullLogger.Instance);
-        Direct = new OwnerSessions(database, service, home: null);
+        Direct = new OwnerSessions(database, () => service.Direct, home: null);
     }
 
     public OwnerSessions Direct { get; }
 
     public bool HasLease => service.Direct!.Begin().Has(Table, writes: true);
+
+    public static OwnerPeers PeersOf(string name, IPeerNetwork network, Func<CancellationToken, ValueTask> waitCurrent) =>
+        new(name, network, () => HomeName, FailoverTime)
+        {
+            Home = () => HomeName,
+            AddressOf = replicaset => replicaset,
+            WaitCurrent = waitCurrent,
+            Term = 1,
+        };
 
     /// <summary>Waits briefly for the prepared parts in a row's bucket, as a round does before it begins.</summary>
     public Task WaitForPreparedAsync(byte[] row) =>

@@ -9,7 +9,7 @@ namespace Picodata.ClusterUnit.Scale;
 
 /// <summary>
 /// One transaction of a client in a <see cref="ModelledCluster"/>. It takes the way of docs/internals/direct.md: each statement runs at
-/// its rows' owner, until one needs the home. The home then takes the block over.
+/// its rows' primary. If one is refused, the client's session at the home takes the block over.
 /// </summary>
 /// <param name="instance">Where its client is connected.</param>
 internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts costs, int instance) : IDisposable
@@ -22,7 +22,7 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
     public async Task ReadAsync(int replicaset)
     {
         await ChargeAsync(replicaset, rounds: 1);
-        if (replicaset != Home && !await cluster.OwnerAt(replicaset).Direct.TryRunAsync(Table, NewRowAt(replicaset), Nothing))
+        if (!await cluster.DirectAt(replicaset).TryRunAsync(Table, NewRowAt(replicaset), Nothing))
         {
             await RunAtHomeAsync(new Stretch(1, Writes: false), replicaset);
         }
@@ -31,7 +31,7 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
     /// <param name="sequence">The one that the stretch may draw from.</param>
     public async Task RunAsync(Stretch stretch, int replicaset, uint sequence)
     {
-        if (atHome is not null || replicaset == Home || !await TryRunAtOwnerAsync(stretch, replicaset, sequence))
+        if (atHome is not null || !await TryRunAtOwnerAsync(stretch, replicaset, sequence))
         {
             await RunAtHomeAsync(stretch, replicaset);
         }
@@ -61,10 +61,10 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
     private async Task<bool> TryRunAtOwnerAsync(Stretch stretch, int owner, uint sequence)
     {
         await ChargeAsync(owner, stretch.Rounds);
-        OwnerSessions direct = cluster.OwnerAt(owner).Direct;
+        OwnerSessions direct = cluster.DirectAt(owner);
         (int statements, bool hasWritten) = parts.GetValueOrDefault(owner);
         byte[] row = NewRowAt(owner);
-        await cluster.OwnerAt(owner).WaitForPreparedAsync(row);
+        await (owner == Home ? Task.CompletedTask : cluster.OwnerAt(owner).WaitForPreparedAsync(row));
         if ((stretch.Draws && await direct.DrawAsync(sequence) is null)
             || !await direct.TryStepAsync(id, statements, Table, row, stretch.Writes ? part => part.Insert(Table.SpaceId, row) : Nothing))
         {
@@ -75,13 +75,13 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
         return true;
     }
 
-    /// <summary>The client's instance decides if it has written, and otherwise the first owner that has.</summary>
+    /// <summary>Of the places that have written, the home decides, or else the client's instance, or else the first.</summary>
     private async Task<bool> TryCommitAtOwnersAsync()
     {
         int[] written = [.. parts.Keys.Where(owner => parts[owner].HasWritten)];
-        int decider = written.Contains(instance) ? instance : written.FirstOrDefault(parts.GetAt(0).Key);
+        int decider = written.Contains(Home) ? Home : written.Contains(instance) ? instance : written.FirstOrDefault(parts.GetAt(0).Key);
         await ChargeAsync(decider, rounds: 1);
-        return await cluster.OwnerAt(decider).Direct.TryCommitAsync(
+        return await cluster.DirectAt(decider).TryCommitAsync(
             id, parts[decider].Statements,
             [.. written.Except([decider]).Select(owner => new BlockPart(NameOf(owner), parts[owner].Statements, HasWritten: true))]);
     }
@@ -105,7 +105,10 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
     {
         if (atHome is null)
         {
-            Transaction local = cluster.Coordinator.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            IOwnPart? own = parts.Remove(Home, out var here) ? cluster.Coordinator.AdoptOwn(id, here.Statements) : null;
+            own?.ConfirmAdoption();
+            Transaction local =
+                own?.Transaction ?? cluster.Coordinator.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
             atHome = (local, cluster.Coordinator.Begin(local, IsolationLevel.ReadCommitted));
             foreach ((int owner, (int statements, _)) in parts)
             {

@@ -50,7 +50,7 @@ public sealed class DirectCallTests(DirectCluster cluster)
             {
                 call.Parameters[0].Value = key;
                 Assert.Equal(runs, await call.ExecuteScalarAsync());
-                areDirect &= key == cluster.HomeKey || await cluster.AtHomeAsync(WasDirect(client)) is true;
+                areDirect &= await cluster.AtHomeAsync(WasDirect(client)) is true;
             }
 
             return areDirect;

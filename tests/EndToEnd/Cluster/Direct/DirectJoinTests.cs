@@ -30,6 +30,11 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "WITH RECURSIVE r AS (SELECT 1 AS n UNION SELECT line FROM {o}, r WHERE customer = {key} AND line = n + 1) SELECT max(n) FROM r",
         "INSERT INTO {o} VALUES ({key}, 1, 10), ({key}, 2, 20) ON CONFLICT (customer, line) DO UPDATE SET total = excluded.total "
             + "RETURNING total",
+
+        // These look rows up by keys that show only when they run.
+        "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
+        "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1 AND id < 30) "
+            + "SELECT max(id) FROM r",
     ];
 
     private static readonly string[] WithoutKeys =
@@ -37,15 +42,12 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "SELECT count(*) FROM {c} c JOIN {o} o ON o.line = c.n + 1 WHERE c.id = {key}",
         "SELECT count(*) FROM {c} c RIGHT JOIN {o} o ON o.customer = c.id AND c.id = {key}",
         "SELECT count(*) FROM {o} o LEFT JOIN {c} c ON c.id = o.customer AND o.customer = {key}",
-        "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer >= c.id) FROM {c} c WHERE id = {key}",
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer = c.id OR line = 1) FROM {c} c WHERE id = {key}",
         "SELECT count(*) FROM {c} c JOIN _pico_tier t ON true WHERE c.id = {key}",
         "WITH own AS (UPDATE {o} SET total = total WHERE customer >= {key} RETURNING 1) SELECT count(*) FROM own",
         "SELECT max(g) FROM {c}, generate_series(1, (SELECT count(*) FROM {o})) g WHERE id = {key}",
         "SELECT generate_series((SELECT count(*) FROM {o}), 2000) FROM {c} WHERE id = {key} LIMIT 1",
-        "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1) "
-            + "SELECT max(id) FROM r",
         "MERGE INTO {c} USING (SELECT {key} AS k) s ON id = {key} WHEN MATCHED AND (SELECT count(*) FROM {o}) < 9 THEN DELETE",
     ];
 

@@ -47,7 +47,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT (SELECT count(*) FROM {t}) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT n FROM {t} WHERE id = {key} OR n = 1")]
     [InlineData("SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT n FROM {t} WHERE id IN ({key}, {home})")]
     [InlineData("UPDATE {t} SET id = {home} WHERE id = {key}")]
     public async Task What_needs_more_than_the_owners_have_runs_at_the_home(string sql)
     {

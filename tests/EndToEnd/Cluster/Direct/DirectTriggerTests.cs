@@ -96,7 +96,7 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         await cluster.UntilDirectAsync(client, $"SELECT add_{t}({Key})");
         await cluster.UntilDirectAsync(client, $"SELECT add_{t}({cluster.OtherKeys[0]})");
 
-        Assert.Equal((1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.HomeKey})"));
+        Assert.Equal((1, true), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.HomeKey})"));
         await cluster.UntilDirectAsync(client, $"SELECT add_{t}({cluster.Keys[20]})");
         Assert.Equal(-1, await RunAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
     }

@@ -21,7 +21,7 @@ public sealed class RebalancingTests(DirectCluster cluster) : IClassFixture<Dire
             await cluster.UntilDirectAsync(client, $"INSERT INTO {early} VALUES ({cluster.HomeKey}, 7) ON CONFLICT DO NOTHING");
             await cluster.UntilDirectAsync(client, $"UPDATE {early} SET n = 1 WHERE id = {cluster.Keys[0]}");
             await cluster.UntilDirectAsync(client, $"UPDATE {late} SET n = 2 WHERE id = {cluster.Keys[0]}");
-            Assert.Equal((0L, false), await cluster.TellAsync(client, $"SELECT count(*) FROM {late} WHERE id = {cluster.HomeKey}"));
+            Assert.Equal((0L, true), await cluster.TellAsync(client, $"SELECT count(*) FROM {late} WHERE id = {cluster.HomeKey}"));
         }
 
         const string Moving = "SELECT sum(bucket_id_end - bucket_id_start + 1)::int FROM _pico_bucket WHERE state = 'sending'";

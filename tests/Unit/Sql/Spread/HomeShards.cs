@@ -10,8 +10,6 @@ internal sealed class HomeShards(Database database) : IShards
 {
     public bool HasSpread { get; private set; }
 
-    public bool HasBuckets(SpreadTable table) => true;
-
     /// <summary>Calls that reached rows.</summary>
     public int Calls { get; private set; }
 

@@ -1,0 +1,30 @@
+using Picodata.Core;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>The home, as its own direct statements reach it.</summary>
+internal sealed class LocalHome(Coordinator home) : IHomeLink
+{
+    public PlaceLease Lease => home.Leases.Own;
+
+    public async Task<SequenceRange?> DrawAsync(int count, SequenceRange left)
+    {
+        try
+        {
+            (SequenceRange range, long number) = home.Database.NextSequenceRange(count, left);
+            await home.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
+            return range.Count > 0 ? range : null;
+        }
+        catch (DbException)
+        {
+            return null; // The client's session repeats the statement, and raises the error.
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        home.Leases.Book.DropOwn();
+        return default;
+    }
+}

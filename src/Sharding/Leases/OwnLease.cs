@@ -1,0 +1,32 @@
+namespace Picodata.Sharding;
+
+/// <summary>
+/// The lease of the home's own direct statements (docs/internals/leases.md#the-homes-own-lease). It never runs out, and it has each claim
+/// from its opening to its end. The <see cref="LeaseBook"/> changes it under its lock.
+/// </summary>
+internal sealed class OwnLease(TimeProvider time, TimeSpan failoverTime) : PlaceLease(new HeldClaims(null, time), failoverTime)
+{
+    private long lastAnnouncement;
+
+    public override TimeSpan Left(LeaseView view) => view.Period is null ? TimeSpan.Zero : LeaseWire.LifeOf(FailoverTime);
+
+    /// <summary>
+    /// Takes the book's present state. An announcement ends the period when it opens. At other places a prepared part shows that a
+    /// bucket's rows are going, but the home commits a move without one.
+    /// </summary>
+    public void Follow(LeaseState state)
+    {
+        Claims.Add(state.Claims);
+        Claims.EndBefore(Claims.States);
+        long announcement = state.Claims.LastOrDefault(claim => claim.Kind == ClaimKind.Change).Id;
+        bool goesOn = Now.Period?.Version == state.Period && announcement <= lastAnnouncement;
+#if PLANTED_BUGS
+        goesOn |= PlantedBugs.HomeReadsPastMove && Now.Period?.Version == state.Period;
+#endif
+        lastAnnouncement = Math.Max(lastAnnouncement, announcement);
+        Show(new LeaseView(goesOn ? Now.Period : new LeasePeriod(this, state.Period), 0, Claims.Standing()));
+    }
+
+    /// <summary>Ends the lease with the reign.</summary>
+    public void Drop() => Show(new LeaseView(null, 0, []));
+}
