@@ -181,6 +181,13 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             (refusal, mayTravel) = (owner is null ? HomeReason.NoTable : null, true);
         }
 
+        // Outside a block the client's session runs such a round as well, and has no limits.
+        if (keys.Found.Find(static statement => statement.UsesHomeTables) is { } atHome)
+        {
+            (lead, owner, bucket, mayTravel) = (atHome, places.Home, null, false);
+            refusal = !inBlock ? HomeReason.HomeTable : owner is null ? HomeReason.Unavailable : refusal;
+        }
+
         // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
         // A new prepared statement needs current definitions.
         bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && request.Describes is null

@@ -33,6 +33,7 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
         foreach ((Relation relation, bool writes) in accesses.Select(access => (access.Relation, access.Writes || access.Locks)))
         {
             HomeReason? reason = KeyedPlan.IsCopied(relation) ? (writes ? HomeReason.GlobalWrite : null)
+                : KeyedPlan.StaysAtHome(relation) ? null
                 : relation is not TableDef { Spread: { } spread } ? HomeReason.HomeTable
                 : !HasKeys(relation) ? HomeReason.NoKey
                 : !spread.HasPlacesOf(first ??= spread) ? HomeReason.OtherRows

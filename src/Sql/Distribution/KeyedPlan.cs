@@ -5,8 +5,8 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql;
 
 /// <summary>
-/// The keys by which a plan reads and writes spread tables (docs/internals/direct.md). It uses no table that only the home has, and writes
-/// no global one. Immutable.
+/// The keys by which a plan reads and writes spread tables (docs/internals/direct.md). It uses no system or temporary table, and writes no
+/// global one. Immutable.
 /// </summary>
 internal sealed class KeyedPlan
 {
@@ -39,6 +39,9 @@ internal sealed class KeyedPlan
 
     public required uint[] GlobalTables { get; init; }
 
+    /// <summary>True when it uses a table that stays at the home, or inserts children of one. Only the home can run it then.</summary>
+    public required bool UsesHomeTables { get; init; }
+
     /// <summary>Of its tables, and of the parents that it may look for.</summary>
     public required uint[] Spaces { get; init; }
 
@@ -58,7 +61,7 @@ internal sealed class KeyedPlan
     public required HomeReason? LikelyRefusal { get; init; }
 
     /// <summary>It writes or locks rows.</summary>
-    public bool Writes => WrittenTables.Length > 0;
+    public required bool Writes { get; init; }
 
     /// <summary>Returns null for any other plan.</summary>
     /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
@@ -78,7 +81,8 @@ internal sealed class KeyedPlan
         bool isKnown = found.Add(root);
         found.Uses.AddRange(tables.Where(table => table.Replicaset is not null).Select(table => new KeyedUse(table, [], IsNewRow: false)));
         Relation? unseen = Array.Find(accesses, access =>
-            access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)
+            access is { Reads: true, Relation: TableDef { Spread: not null } }
+            && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)
             && !found.Listed.Exists(scan => scan.Table.Oid == access.Relation.Oid)
             && !found.Unkeyed.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
         Relation? unkeyed = found.Scanned.FirstOrDefault() ?? found.Unkeyed.FirstOrDefault()?.Table ?? unseen;
@@ -89,6 +93,9 @@ internal sealed class KeyedPlan
         }
 
         obstacle = found.Scanned.Count > 0 ? obstacle : root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
+        HomeReason? likelyRefusal = obstacle?.Reason;
+        TableDef? atHome = tables.Concat(ParentsOf(root as InsertNode, catalog)).FirstOrDefault(StaysAtHome);
+        obstacle ??= atHome is null ? null : new HomeObstacle(HomeReason.HomeTable, atHome);
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
         return new KeyedPlan
         {
@@ -96,7 +103,10 @@ internal sealed class KeyedPlan
             Listed = [.. found.Listed],
             Unkeyed = [.. found.Unkeyed.Select(use => new ShardAccess(use.Table.Spread!, SpreadTable.AllBuckets, use.NeedsView))],
             Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
-            WrittenTables = [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread!).Distinct()],
+            WrittenTables =
+                [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread).OfType<SpreadTable>().Distinct()],
+            Writes = Array.Exists(accesses, IsWrite),
+            UsesHomeTables = atHome is not null,
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
             SequenceOid = SequenceOf(drawn),
@@ -104,7 +114,7 @@ internal sealed class KeyedPlan
             LeadingDraw = found.Draws.Count == 1 && drawn is null ? LeadingDrawOf(root) : 0,
             KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            LikelyRefusal = obstacle?.Reason,
+            LikelyRefusal = likelyRefusal,
         };
     }
 
@@ -115,6 +125,13 @@ internal sealed class KeyedPlan
     public static bool IsCopied(Relation? relation) => relation is TableDef
     {
         IsSystem: false, Distribution.Kind: DistributionKind.Global, Space: { IsLocal: false, IsTemporary: false },
+    };
+
+    /// <summary>True for a logged table of the users that cannot be spread. Only the home has its rows.</summary>
+    public static bool StaysAtHome(Relation? relation) => relation is TableDef
+    {
+        IsSystem: false, Spread: null, View: null, Distribution.Kind: not DistributionKind.Global,
+        Space: { IsLocal: false, IsTemporary: false },
     };
 
     /// <summary>The bucket of a run; null when it has none or several. Placed tables give <see cref="SpreadTable.AllBuckets"/>.</summary>
@@ -186,12 +203,15 @@ internal sealed class KeyedPlan
         found.Draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
         && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws })
             ? new HomeObstacle(HomeReason.Function, insert.Table)
-            : insert.Table.ForeignKeys.Select(key => catalog.FindTableBySpace(key.ParentSpace)!)
-                .Where(parent => !IsAtOwners(parent)).Select(parent => new HomeObstacle(HomeReason.HomeTable, parent)).FirstOrDefault();
+            : ParentsOf(insert, catalog).Where(parent => !(IsCopied(parent) || StaysAtHome(parent) || parent.Spread is not null))
+                .Select(parent => new HomeObstacle(HomeReason.HomeTable, parent)).FirstOrDefault();
+
+    private static IEnumerable<TableDef> ParentsOf(InsertNode? insert, CatalogSnapshot catalog) =>
+        insert?.Table.ForeignKeys.Select(key => catalog.FindTableBySpace(key.ParentSpace)).OfType<TableDef>() ?? [];
 
     private static bool IsWrite(RelationAccess access) => access.Writes || access.Locks;
 
-    private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
+    private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode, Table.Spread: not null } insert
         ? insert.Table.RoutingKey.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)
         : null;
 
@@ -227,6 +247,4 @@ internal sealed class KeyedPlan
             _ => write is DeleteNode or PointDeleteNode,
         };
     }
-
-    private static bool IsAtOwners(TableDef? table) => IsCopied(table) || table?.Spread is not null;
 }

@@ -54,6 +54,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         Run run = running!.Value;
         refusal.Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
         refusal.Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
+        refusal.Require(!plan.Keyed.UsesHomeTables || run.Ticket?.Rows.IsHome == true, HomeReason.HomeTable);
 
         // A replica may get new definitions after the statement's columns were described.
         bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
@@ -85,6 +86,11 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// <summary>Requires that a foreign key's check may lock rows of a table.</summary>
     public void AdmitKeyLocks(TableDef table, bool isParent)
     {
+        if (KeyedPlan.StaysAtHome(table) && Ticket.Rows.IsHome)
+        {
+            return;
+        }
+
         refusal.Require(table.Spread is not null || (isParent && KeyedPlan.IsCopied(table)), HomeReason.HomeTable);
         refusal.Require(
             table.Spread is { } spread ? Ticket.Has(spread, writes: true) : Ticket.HasCopy(table.SpaceId, locksKeys: true),
@@ -96,7 +102,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// </summary>
     /// <param name="bucket">That of all parents that were looked for; null when a coordinator has looked for them.</param>
     public void AdmitMissingParents(TableDef table, int? bucket) => refusal.Require(
-        table.Spread is not { } spread ? Ticket.HasCopy(table.SpaceId, locksKeys: false)
+        table.Spread is not { } spread ? KeyedPlan.StaysAtHome(table) || Ticket.HasCopy(table.SpaceId, locksKeys: false)
         : bucket is not { } only || !Ticket.IsHere(spread, only) || Ticket.Admits(spread, only),
         HomeReason.Unavailable);
 

@@ -30,6 +30,9 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Unkeyed"/>
     public ShardAccess[] Unkeyed => Plan.Keyed!.Unkeyed;
 
+    /// <inheritdoc cref="KeyedPlan.UsesHomeTables"/>
+    public bool UsesHomeTables => Plan.Keyed!.UsesHomeTables;
+
     /// <summary>False when it neither reads a table nor calls a stored function.</summary>
     public bool MayUseRows => Spaces.Length > 0 || Plan.CallsRoutines;
 

@@ -224,7 +224,7 @@ internal sealed class KeyRows(
         for (int i = 0; i < tables.Count; i++)
         {
             direct?.AdmitKeyLocks(tables[i], isParent);
-            while ((transaction.IsDirect || spread.IsSpread(tables[i]))
+            while (((transaction.IsDirect && !KeyedPlan.StaysAtHome(tables[i])) || spread.IsSpread(tables[i]))
                 && transaction.Storage!.LockTable(tables[i].SpaceId, TableLockMode.Write).Wait is { } wait)
             {
                 await runner.WaitLockAsync(wait);

@@ -271,7 +271,7 @@ internal sealed class SpreadStatements(
     /// <summary>At an owner, a ticket keeps global tables in step with the views. So reading them needs no cut.</summary>
     private Accesses AccessesOf(CachedPlan plan, Datum[] parameters) => spread => direct is null
         ? (plan.SpreadAccesses!.With(spread, parameters), plan.SpreadAccesses.ReadsOthers(spread))
-        : (direct.AccessesOf(plan.Keyed!, parameters, transaction.Storage!), false);
+        : (direct.AccessesOf(plan.Keyed!, parameters, transaction.Storage!), plan.Keyed!.UsesHomeTables);
 
     /// <summary>Rows must not move under a running statement, so one that calls functions counts as a write of all its tables.</summary>
     private Suffices SufficesFor(CachedPlan plan) => (known, table) =>
