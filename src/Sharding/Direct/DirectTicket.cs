@@ -150,9 +150,9 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 #endif
         transaction.WriteCount == first
         || Reign.Buckets.BucketsOf(transaction, first).All(write => !view.IsClaimed(write.SpaceId, write.Bucket)
-            && (Coordinated is null
+            && (IsWholeAtHome(write.SpaceId) || (Coordinated is null
                 ? Admits(write.SpaceId, write.Bucket, writes: true)
-                : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket)));
+                : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket))));
 
     public ValueTask<long?> CommitAsync(Transaction transaction)
     {
@@ -196,6 +196,10 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     }
 
     private bool IsHere(uint spaceId, int bucket) => MapOf(spaceId, writes: true)?.IsAt(rows.Replicaset, bucket) == true;
+
+    /// <summary>A table without a map has all its rows at the home. The write of a global one would need an announcement.</summary>
+    private bool IsWholeAtHome(uint spaceId) => rows.IsHome && period is not null && view.Allows(spaceId, writes: true)
+        && rows.MapOf(spaceId, period) is null && !Reign.Database.IsGlobalTable(spaceId);
 
     private ShardMap? MapOf(uint spaceId, bool writes) =>
         period is not null && view.Allows(spaceId, writes) ? rows.MapOf(spaceId, period) : null;

@@ -32,6 +32,19 @@ public sealed class HomePartTests
     }
 
     [Fact]
+    public async Task A_block_commits_a_row_of_a_table_that_only_the_home_has()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await WriteAsync(bank, East);
+        const long whole = SpreadLists.FirstWhole;
+
+        Assert.True(await block.TryRunAsync(null, whole, part => part.Insert(SpreadLists.Whole, TestTables.Tuple(whole, 0))));
+        Assert.True(await block.TryCommitAsync());
+
+        Assert.Equal(new[] { East, whole }, await KeysAsync(bank));
+    }
+
+    [Fact]
     public async Task No_other_replicaset_decides_a_statement_that_writes_at_the_home()
     {
         await using SpreadBank bank = await StartAsync();

@@ -6,7 +6,7 @@ using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>Runs direct statements and blocks on one reign of a primary, in the steps of a session. Closed before the database is.</summary>
+/// <summary>Runs direct statements and blocks in one reign of a primary, as a session does. Closed before the database is.</summary>
 internal sealed class OwnerSessions(Database database, Func<IDirectRows?> direct, HomeWay? home)
 {
     private const int MostStatements = 64;

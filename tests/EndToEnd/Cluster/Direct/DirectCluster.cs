@@ -1,5 +1,6 @@
 using Npgsql;
 using Picodata.EndToEnd.Watching;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -20,7 +21,9 @@ public sealed class DirectCluster : IAsyncLifetime
     public long[] OtherKeys { get; private set; } = [];
 
     /// <summary>One whose rows the home has.</summary>
-    public long HomeKey => Enumerable.Range(1, 300).First(id => !Keys.Contains(id) && !OtherKeys.Contains(id));
+    public long HomeKey => HomeKeys[0];
+
+    public long[] HomeKeys => [.. Enumerable.Range(1, 300).Select(id => (long)id).Except(Keys).Except(OtherKeys)];
 
     internal ClusterProcesses Processes { get; private set; } = null!;
 
@@ -89,6 +92,47 @@ public sealed class DirectCluster : IAsyncLifetime
     {
         await RunAsync(connection, "SELECT pg_backend_pid()");
         return (await RunAsync(connection, sql), await AtHomeAsync(WasDirect(connection)) is true);
+    }
+
+    /// <summary>Runs statements one by one, and again after any that has needed the client's session. Returns their outcomes.</summary>
+    /// <param name="reset">Runs at the home before each attempt.</param>
+    public async Task<string> UntilAllDirectAsync(string instance, string reset, IEnumerable<string> statements)
+    {
+        string outcomes = "", last = "";
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await AtHomeAsync(reset);
+                await using NpgsqlConnection client = await Processes[instance].OpenAsync();
+                outcomes = "";
+                foreach (string sql in statements)
+                {
+                    outcomes += $"{await Outcome.OfAsync(client, last = sql)}|";
+                    if (await AtHomeAsync(WasDirect(client)) is not true)
+                    {
+                        return false;
+                    }
+                }
+
+                return true;
+            },
+            "all statements are direct", seconds: 20, pauseMs: 200, detail: () => $"not direct: {last}");
+        return outcomes;
+    }
+
+    /// <summary>The outcomes of the same statements in a session.</summary>
+    public async Task<string> InSessionAsync(string reset, IEnumerable<string> statements)
+    {
+        await AtHomeAsync(reset);
+        await using NpgsqlConnection client = await Processes["i1"].OpenAsync();
+        await RunAsync(client, "SET direct_statements = off");
+        string outcomes = "";
+        foreach (string sql in statements)
+        {
+            outcomes += $"{await Outcome.OfAsync(client, sql)}|";
+        }
+
+        return outcomes;
     }
 
     /// <summary>Waits until a small table is at all replicasets. Until then a move can fail a transaction that keeps its view.</summary>

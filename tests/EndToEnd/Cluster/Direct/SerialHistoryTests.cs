@@ -38,6 +38,9 @@ public sealed class SerialHistoryTests(DirectCluster cluster)
         "INSERT INTO {t}_child VALUES ({a}, {b}) ON CONFLICT (id) DO UPDATE SET parent = excluded.parent",
         "DELETE FROM {t}_child WHERE id IN ({a}, {b}, {c})",
         "SELECT parent FROM {t}_child WHERE id = {a}",
+
+        // The session repeats this one, after its parts have locked rows.
+        "SELECT count(*), pg_backend_pid() FROM (SELECT FROM {t} WHERE id IN ({a}, {b}) FOR UPDATE SKIP LOCKED) free",
     ];
 
     [Fact]
@@ -129,12 +132,11 @@ public sealed class SerialHistoryTests(DirectCluster cluster)
 
         string Statement() => Fill(chance.GetItems(Statements, 1)[0]);
 
-        // A key of the home sends its transaction there, so most statements have none.
         string Fill(string sql)
         {
-            long[] keys = [cluster.Keys[0], cluster.OtherKeys[0]];
+            long[] keys = [cluster.Keys[0], cluster.OtherKeys[0], cluster.HomeKey];
             chance.Shuffle(keys);
-            return sql.Replace("{a}", $"{keys[0]}").Replace("{b}", $"{(chance.Next(8) > 0 ? keys[1] : cluster.HomeKey)}")
+            return sql.Replace("{a}", $"{keys[0]}").Replace("{b}", $"{keys[1]}")
                 .Replace("{c}", $"{(chance.Next(2) > 0 ? cluster.Keys : cluster.OtherKeys)[1]}");
         }
     }
