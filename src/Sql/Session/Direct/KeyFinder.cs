@@ -117,8 +117,7 @@ public sealed class KeyFinder
             return null;
         }
 
-        // With CACHE 1 the home could often not use the value for a row of its own buckets, which would leave a gap.
-        return sequence.Cache > 1 ? await RoundDraws.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
+        return await RoundDraws.DrawAsync(rows, sequence).ConfigureAwait(false);
     }
 
     /// <summary>Null unless the parameters name exactly one bucket.</summary>
