@@ -10,7 +10,7 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
         HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
         HomeReason.OtherRows => $"table \"{Relation.Name}\" has another tier or placement than its other tables",
         HomeReason.Function => $"it draws from a sequence for many rows of table \"{Relation.Name}\"",
-        _ when !HasKeys(Relation) => $"table \"{Relation.Name}\" is partitioned, or its distribution key rounds or pads values",
+        _ when !HasKeys(Relation) => $"the distribution key of table \"{Relation.Name}\" rounds or pads values",
         _ => $"it reads table \"{Relation.Name}\" without values of the distribution key ({Key})",
     };
 
@@ -49,7 +49,7 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
 
     /// <summary>True when a statement's values tell the bucket. The key's columns must neither round nor pad.</summary>
     private static bool HasKeys(Relation relation) =>
-        relation is TableDef { View: null } table and ({ Replicaset: not null } or { IsInTree: false, Partition: null })
+        relation is TableDef { View: null } table
         && table.RoutingKey.Select(ordinal => table.Columns[ordinal])
             .All(column => column.TypeModifier < 0 || column.Type == Core.SqlType.Varchar);
 }

@@ -22,6 +22,9 @@ internal sealed class KeyedPlan
 
     public required KeyedUse[] Uses { get; init; }
 
+    /// <summary>Leaves out each of <see cref="Uses"/> that has the bucket of the one before it, as the partitions of a scan do.</summary>
+    public required KeyedUse[] Decisive { get; init; }
+
     /// <inheritdoc cref="KeyedUses.Listed"/>
     public required TableScanNode[] Listed { get; init; }
 
@@ -79,12 +82,15 @@ internal sealed class KeyedPlan
         (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
         var found = new KeyedUses(drawn);
         bool isKnown = found.Add(root);
-        found.Uses.AddRange(tables.Where(table => table.Replicaset is not null).Select(table => new KeyedUse(table, [], IsNewRow: false)));
+        found.Uses.AddRange(
+            tables.Where(table => table is { Replicaset: not null, Spread: not null }).Select(table => new KeyedUse(table, [], false)));
+        HashSet<uint> seen =
+        [
+            .. found.Partitions, .. found.Uses.Concat(found.Unkeyed).Select(use => use.Table.Oid),
+            .. found.Listed.Select(scan => scan.Table.Oid),
+        ];
         Relation? unseen = Array.Find(accesses, access =>
-            access is { Reads: true, Relation: TableDef { Spread: not null } }
-            && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)
-            && !found.Listed.Exists(scan => scan.Table.Oid == access.Relation.Oid)
-            && !found.Unkeyed.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
+            access is { Reads: true, Relation: TableDef { Spread: not null } table } && !seen.Contains(table.Oid))?.Relation;
         Relation? unkeyed = found.Scanned.FirstOrDefault() ?? found.Unkeyed.FirstOrDefault()?.Table ?? unseen;
         obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
         if (!isKnown || unseen is not null || found.Scanned.Exists(table => rowsOf(table.SpaceId) > MostScanned))
@@ -97,9 +103,14 @@ internal sealed class KeyedPlan
         TableDef? atHome = tables.Concat(ParentsOf(root as InsertNode, catalog)).FirstOrDefault(StaysAtHome);
         obstacle ??= atHome is null ? null : new HomeObstacle(HomeReason.HomeTable, atHome);
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
+
+        // The row id of a partition is drawn when the row has been routed, so the plan does not show that.
+        bool drawsRowIds = found.Writes.Exists(write => write is not DeleteNode && write.Table.IsRouted
+            && write.Table.Holders.Any(holder => holder.Columns.Any(column => column is { IsHidden: true, DefaultText: not null })));
         return new KeyedPlan
         {
             Uses = [.. found.Uses],
+            Decisive = [.. found.Uses.Where((use, i) => i == 0 || !HaveSameBucket(found.Uses[i - 1], use))],
             Listed = [.. found.Listed],
             Unkeyed = [.. found.Unkeyed.Select(use => new ShardAccess(use.Table.Spread!, SpreadTable.AllBuckets, use.NeedsView))],
             Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
@@ -110,8 +121,8 @@ internal sealed class KeyedPlan
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
             SequenceOid = SequenceOf(drawn),
-            Draws = found.Draws.Count > 0,
-            LeadingDraw = found.Draws.Count == 1 && drawn is null ? LeadingDrawOf(root) : 0,
+            Draws = found.Draws.Count > 0 || drawsRowIds,
+            LeadingDraw = found.Draws.Count == 1 && drawn is null && !drawsRowIds ? LeadingDrawOf(root) : 0,
             KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
             LikelyRefusal = likelyRefusal,
@@ -138,10 +149,10 @@ internal sealed class KeyedPlan
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
     public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
-        int? bucket = Uses.Length == 0 || IsWide ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
-        for (int i = 1; i < Uses.Length && bucket is not null; i++)
+        int? bucket = Uses.Length == 0 || IsWide ? null : BucketOf(Decisive[0], parameters, evaluation, drawn);
+        for (int i = 1; i < Decisive.Length && bucket is not null; i++)
         {
-            bucket = BucketOf(Uses[i], parameters, evaluation, drawn) == bucket ? bucket : null;
+            bucket = BucketOf(Decisive[i], parameters, evaluation, drawn) == bucket ? bucket : null;
         }
 
         return bucket;
@@ -238,7 +249,7 @@ internal sealed class KeyedPlan
         bool Keeps(IReadOnlyList<BoundAssignment> assignments) => write.Table.RoutingKey.All(ordinal =>
             write.Table.Columns[ordinal].GeneratedText is null && assignments.All(assignment => assignment.Ordinal != ordinal));
 
-        return write switch
+        return (write.Table.Partition is null || SharesKey(write.Table)) && write switch
         {
             InsertNode { Source: OneRowNode or ValuesNode } insert => Keeps(insert.Conflict.Assignments)
                 && found.Uses.Count(use => use.IsNewRow) == ((insert.Source as ValuesNode)?.Rows.Count ?? 1),
@@ -247,4 +258,14 @@ internal sealed class KeyedPlan
             _ => write is DeleteNode or PointDeleteNode,
         };
     }
+
+    /// <summary>True when a row has the same bucket in each partition of a table, whichever one it is routed to.</summary>
+    private static bool SharesKey(TableDef table) => table.Triggers.Count == 0 && table.Holders.All(holder =>
+        KeyColumnsOf(holder).Select(column => (column.Name, column.Type, column.GeneratedText))
+            .SequenceEqual(KeyColumnsOf(table).Select(column => (column.Name, column.Type, (string?)null))));
+
+    private static bool HaveSameBucket(KeyedUse one, KeyedUse other) => one.Key.SequenceEqual(other.Key)
+        && KeyColumnsOf(one.Table).Select(column => column.Type).SequenceEqual(KeyColumnsOf(other.Table).Select(column => column.Type));
+
+    private static IEnumerable<ColumnDef> KeyColumnsOf(TableDef table) => table.RoutingKey.Select(ordinal => table.Columns[ordinal]);
 }

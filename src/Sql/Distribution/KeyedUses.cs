@@ -36,6 +36,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>Those of their tables that are not just searched for equal values in an index.</summary>
     public List<TableDef> Scanned { get; } = [];
 
+    /// <summary>The oids of the partitions that the plan's scans stand for. It has an input for each one that it may read.</summary>
+    public HashSet<uint> Partitions { get; } = [];
+
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
     {
@@ -79,6 +82,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             return false;
         }
 
+        Partitions.UnionWith((node as PartitionScanNode)?.Pruning.Named.Holders.Select(holder => holder.Oid) ?? []);
         AddTable(node);
         return node.Children.All(Add);
     }
@@ -208,6 +212,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             ValuesNode { Rows: [var only] } => Known(only[slot], null),
             ProjectNode project => Known(project.Outputs[slot].Expression, project.Input),
             FilterNode or SortNode or TopNNode or LimitNode or MaterialiseNode => SlotOf(node.Children[0], slot),
+            PartitionScanNode scan => scan.Inputs.Select(input => SlotOf(input, slot)).Distinct().ToList() is [var common] ? common : null,
             JoinNode or IndexLookupJoinNode when slot < node.Children[0].Columns.Count => SlotOf(node.Children[0], slot),
             JoinNode join => SlotOf(join.Right, slot - join.Left.Columns.Count),
             IndexLookupJoinNode join => KeyColumnOf(join, join.Table, join.Ordinals[slot - join.Left.Columns.Count]),
