@@ -57,7 +57,7 @@ internal static class MetricTable
             Count("pico_sql_direct_statements_total", Replicaset, "Statements that this replicaset has run on its rows without the home"),
             Count("pico_sql_direct_blocks_total", Replicaset, "Transaction blocks that this replicaset has committed without the home"),
             Count("pico_sql_wide_blocks_total", Replicaset, "Transaction blocks committed without the home that also wrote to other replicasets"),
-            Count("pico_sql_blocks_taken_over_total", Replicaset, "Transaction blocks that started on another replicaset and continued on the home"),
+            Count("pico_sql_blocks_taken_over_total", Replicaset, "Transaction blocks that started as direct ones and continued in their sessions"),
             Count("pico_sql_home_transactions_total", Replicaset,
                 "Transactions of this instance's clients that have needed the home of a sharded cluster", "reason"),
             Count("pico_sql_replicas_read_total", Replicaset, "Queries of sessions that only read here (forward = off)"),
