@@ -17,7 +17,8 @@ internal sealed class ScaleOutRun(string root, int seconds, string? only)
     private static readonly Workload[] Workloads =
     [
         TpccTransactions.Mix, TenantWorkloads.Transaction, TenantWorkloads.Repeatable, PlacedTenants.Transaction, TenantWorkloads.Batch,
-        TenantWorkloads.Procedure, TenantWorkloads.Read, TenantWorkloads.Transfer,
+        TenantWorkloads.Procedure, TenantWorkloads.WithHomeTable, TenantWorkloads.Partitioned, TenantWorkloads.Read,
+        TenantWorkloads.Transfer,
     ];
 
     private readonly List<LoadedCluster> singles = [];

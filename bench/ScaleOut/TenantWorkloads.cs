@@ -12,6 +12,12 @@ internal static class TenantWorkloads
         CREATE TABLE ticket (tenant int, id serial, project int, title text, PRIMARY KEY (tenant, id),
             FOREIGN KEY (tenant, project) REFERENCES project) DISTRIBUTED BY (tenant);
         CREATE TABLE credit (tenant int, id int, amount int, PRIMARY KEY (tenant, id)) DISTRIBUTED BY (tenant);
+        CREATE TABLE member (id int PRIMARY KEY, email text UNIQUE);
+        CREATE TABLE event (tenant int, day int, n int, PRIMARY KEY (tenant, day)) DISTRIBUTED BY (tenant) PARTITION BY RANGE (day);
+        CREATE TABLE event_a PARTITION OF event FOR VALUES FROM (0) TO (25);
+        CREATE TABLE event_b PARTITION OF event FOR VALUES FROM (25) TO (50);
+        CREATE TABLE event_c PARTITION OF event FOR VALUES FROM (50) TO (75);
+        CREATE TABLE event_d PARTITION OF event FOR VALUES FROM (75) TO (100);
         CREATE PROCEDURE add_ticket(own int, parent int) LANGUAGE plpgsql AS $$
         BEGIN
             UPDATE project SET tickets = tickets + 1 WHERE tenant = own AND id = parent;
@@ -32,6 +38,20 @@ internal static class TenantWorkloads
     /// <summary>No two clients write the same row, so none fails with 40001.</summary>
     public static Workload Repeatable { get; } = new(
         "repeatable", client => AddTicketAsync(client, "BEGIN ISOLATION LEVEL REPEATABLE READ"), Transaction.Conditions);
+
+    /// <summary>It first looks its user up in a table whose second unique key keeps it at the home.</summary>
+    public static Workload WithHomeTable { get; } = new(
+        "home-table", client => AddTicketAsync(client, "BEGIN", findsMember: true), Transaction.Conditions);
+
+    public static Workload Partitioned { get; } = new("partitioned", async client =>
+    {
+        int day = client.Random.Next(Projects);
+        await client.QueryAsync("BEGIN");
+        await client.QueryAsync(
+            "INSERT INTO event VALUES ($1, $2, 1) ON CONFLICT (tenant, day) DO UPDATE SET n = event.n + 1", client.Key, day);
+        await client.NumberAsync("SELECT n FROM event WHERE tenant = $1 AND day = $2", client.Key, day);
+        await client.QueryAsync("COMMIT");
+    });
 
     /// <summary>The writes of <see cref="Transaction"/>, as an ORM saves them in one batch.</summary>
     public static Workload Batch { get; } = new(
@@ -63,12 +83,18 @@ internal static class TenantWorkloads
 
     public static string Rows(int tenant) =>
         $"INSERT INTO project SELECT {tenant}, id, id % 5, 0 FROM generate_series(0, {Projects - 1}) id; "
-            + $"INSERT INTO credit SELECT {tenant}, id, 0 FROM generate_series(0, {Projects - 1}) id";
+            + $"INSERT INTO credit SELECT {tenant}, id, 0 FROM generate_series(0, {Projects - 1}) id; "
+            + $"INSERT INTO member VALUES ({tenant}, 'user{tenant}@example.org')";
 
-    private static async Task AddTicketAsync(Terminal client, string begin)
+    private static async Task AddTicketAsync(Terminal client, string begin, bool findsMember = false)
     {
         (int tenant, int project) = (client.Key, client.Random.Next(Projects));
         await client.QueryAsync(begin);
+        if (findsMember)
+        {
+            await client.NumberAsync("SELECT id FROM member WHERE email = $1", $"user{tenant}@example.org");
+        }
+
         await client.QueryAsync("SET LOCAL statement_timeout = '30s'");
         await client.NumberAsync(
             "SELECT quota FROM project p JOIN tariff t ON t.id = p.tariff WHERE p.tenant = $1 AND p.id = $2", tenant, project);
