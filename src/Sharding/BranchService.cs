@@ -120,7 +120,7 @@ public sealed class BranchService : IAsyncDisposable
                 visits.Add(visit);
                 return Task.CompletedTask;
             }
-            if (direct is { IsHome: true })
+            if (reign.IsHome)
                 throw new PeerException(PeerFailure.Refused, "the instance is the primary of the home replicaset");
             if (LaterTerm(asked.Term) is { } later)
                 throw Older(asked, later);

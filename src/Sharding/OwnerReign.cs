@@ -10,13 +10,12 @@ namespace Picodata.Sharding;
 public sealed class OwnerReign : IAsyncDisposable
 {
     private readonly ReignWork work = new();
-    private readonly bool ownsDecider;
 
     /// <summary>Takes up the parts and decisions of earlier reigns. Nobody else may write before this has returned.</summary>
     /// <param name="peers">Null: no other replicaset can be reached.</param>
     public OwnerReign(Database database, OwnerPeers? peers = null, TimeProvider? time = null, ILogger? log = null)
     {
-        (Database, Time, log, ownsDecider) = (database, time ?? TimeProvider.System, log ?? NullLogger.Instance, true);
+        (Database, Time, log) = (database, time ?? TimeProvider.System, log ?? NullLogger.Instance);
         (Buckets, Commits, Blocks, Cuts) = (new PreparedBuckets(database, Time), new CommitTurn(Time), new OpenBlocks(), new OpenCuts());
         Wire = WireOf(peers, peers?.Replicaset ?? "", (name, arguments, cancel) => CallAsync(peers, name, arguments, cancel));
         Decisions = new Decisions(database, reign: 0, log);
@@ -29,7 +28,7 @@ public sealed class OwnerReign : IAsyncDisposable
     /// <summary>At the home. Its direct transactions share the coordinator's decider and cuts, and it prepares no part.</summary>
     internal OwnerReign(Coordinator home, OwnerPeers peers, ILogger log)
     {
-        (Database, Time, Decisions, Decider, Desk) = (home.Database, home.Time, home.Decisions, home.Decider, home.Desk);
+        (IsHome, Database, Time, Decisions, Decider, Desk) = (true, home.Database, home.Time, home.Decisions, home.Decider, home.Desk);
         (Buckets, Commits, Blocks, Cuts) = (new PreparedBuckets(Database, Time), home.Commits, home.Blocks, new OpenCuts(home.Loans));
         Wire = WireOf(peers, PartNote.Home, (name, arguments, cancel) =>
             name == PartNote.Home ? Desk.AnswerAsync(arguments) : CallAsync(peers, name, arguments, cancel));
@@ -37,6 +36,8 @@ public sealed class OwnerReign : IAsyncDisposable
     }
 
     public Database Database { get; }
+
+    internal bool IsHome { get; }
 
     internal TimeProvider Time { get; }
 
@@ -64,10 +65,27 @@ public sealed class OwnerReign : IAsyncDisposable
     /// <summary>Waits for the governor's lease. A primary that may have been deposed cannot vouch for its locks, readers or cuts.</summary>
     internal ValueTask WaitUndeposedAsync(CancellationToken cancel) => ReadWait.Retriable(Database.WaitDurableAsync(0, cancel));
 
+    /// <summary>
+    /// As <see cref="CommitTurn.ApplyAsync"/>, for a transaction without other parts. The home opens its view of a cut while all other
+    /// places stand still, so its own commits need not wait for a hold.
+    /// </summary>
+    internal ValueTask<long?> CommitAloneAsync<T>(T state, Func<T, bool> isAllowed, Func<T, long?> apply)
+    {
+        if (!IsHome)
+        {
+            return Commits.ApplyAsync(state, isAllowed, apply);
+        }
+
+        lock (Commits.Turn)
+        {
+            return new(isAllowed(state) ? apply(state) : null);
+        }
+    }
+
     /// <summary>Frees the locks of all parts. The branches have ended before.</summary>
     public async ValueTask DisposeAsync()
     {
-        await (ownsDecider ? Decider.StopAsync() : Task.CompletedTask).ConfigureAwait(false);
+        await (IsHome ? Task.CompletedTask : Decider.StopAsync()).ConfigureAwait(false);
         await work.EndAsync().ConfigureAwait(false);
         Parts.Leave();
     }

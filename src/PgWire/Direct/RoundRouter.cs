@@ -80,8 +80,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             request = keys.ChangesSession || request.Block is { ChangesSession: true } ? request with { Settings = settings } : request;
 
             // The bucket may depend on a sequence.
-            if (keys.Found is [{ DrawsKey: true } insert] && places.OwnRows is { } rows && BackoffOf(insert).TryRoute()
-                && (insert.Drawn = await keys.DrawAsync(insert, rows).ConfigureAwait(false)) is { } value)
+            if (keys.Found is [{ DrawsKey: true, UsesHomeTables: false } insert] && places.OwnRows is { } rows
+                && BackoffOf(insert).TryRoute() && (insert.Drawn = await keys.DrawAsync(insert, rows).ConfigureAwait(false)) is { } value)
             {
                 draws.Pending.Add(value);
             }
@@ -185,7 +185,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         if (keys.Found.Find(static statement => statement.UsesHomeTables) is { } atHome)
         {
             (lead, owner, bucket, mayTravel) = (atHome, places.Home, null, false);
-            refusal = !inBlock ? HomeReason.HomeTable : owner is null ? HomeReason.Unavailable : refusal;
+            refusal = !inBlock ? HomeReason.HomeTable : owner is null ? HomeReason.Unavailable : null;
         }
 
         // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.

@@ -138,7 +138,7 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
                 ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, id, transaction, () => IsAlive, others))
                     .ConfigureAwait(false))?.Number
                 : !transaction.HasWrites ? 0
-                : await owner.Reign.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit())
+                : await owner.Reign.CommitAloneAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit())
                     .ConfigureAwait(false);
             ends = number is not null;
             return number;

@@ -39,7 +39,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public string Replicaset => peers.Replicaset;
 
-    public bool IsHome => home is LocalHome;
+    public bool IsHome => Reign.IsHome;
 
     /// <summary>False when the renewal is so late that the lease may run out under a new block.</summary>
     public bool TakesBlocks => Lease.Left(Lease.Now) > peers.FailoverTime / 2;

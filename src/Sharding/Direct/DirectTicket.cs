@@ -165,7 +165,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public ValueTask<long?> CommitHereAsync(Transaction transaction) =>
         !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
         : !AdmitsWrites(transaction, 0) ? default
-        : Reign.Commits.ApplyAsync(
+        : Reign.CommitAloneAsync(
             (Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit());
 
     /// <summary>Only the home's own search for deadlocks sees the waits of its table locks.</summary>

@@ -13,10 +13,16 @@ internal sealed class LocalHome(Coordinator home) : IHomeLink
         try
         {
             (SequenceRange range, long number) = home.Database.NextSequenceRange(count, left);
-            await home.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
+            if (!home.Database.MayAnswer(number))
+            {
+                // No cancel reaches a statement that waits for its value.
+                using TimeLimit limit = home.Time.Limit(Lease.FailoverTime, CancellationToken.None);
+                await home.Database.WaitDurableAsync(number, limit.Token).ConfigureAwait(false);
+            }
+
             return range.Count > 0 ? range : null;
         }
-        catch (DbException)
+        catch (Exception refused) when (refused is DbException or OperationCanceledException)
         {
             return null; // The client's session repeats the statement, and raises the error.
         }

@@ -5,11 +5,10 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// The home's claims at one holder. A claim of a table is a transaction that locks it here, and is confirmed when it has the lock.
-/// Used by one thread at a time.
+/// The home's claims at one primary. Outside the home, a claim of a table is a transaction that locks it there, and is confirmed when it
+/// has the lock. Used by one thread at a time.
 /// </summary>
-/// <param name="database">Null at the home, where the strong lock itself waits for the direct transactions.</param>
-internal sealed class HeldClaims(Database? database, TimeProvider time)
+internal sealed class HeldClaims(TimeProvider time)
 {
     private readonly Dictionary<long, Held> held = [];
 
@@ -42,7 +41,6 @@ internal sealed class HeldClaims(Database? database, TimeProvider time)
             {
                 held.Add(claim.Id, known = new Held(claim, SinceOf(claim)));
                 AnnouncedRows = claim.Kind == ClaimKind.Rows ? AnnouncedRows.SetItem(claim.SpaceId, States) : AnnouncedRows;
-                Lock(known);
             }
 
             known.LastState = States;
@@ -57,18 +55,18 @@ internal sealed class HeldClaims(Database? database, TimeProvider time)
     {
         List<Held> ended = [.. held.Values.Where(one => one.LastState < state)];
         ended.ForEach(one => held.Remove(one.Claim.Id));
-
-        // A table that was claimed before its definition had come may be here now.
-        held.Values.Where(one => one.Holder is null).ToList().ForEach(Lock);
         return [.. ended.Select(one => one.Holder).OfType<Transaction>()];
     }
+
+    /// <summary>Asks for the locks that are missing. A table may be claimed before its definition has come.</summary>
+    public void LockTables(Database database) => held.Values.Where(one => one.Holder is null).ToList().ForEach(one => Lock(one, database));
 
     /// <summary>Overlapping announcements of rows count as one long one, so that readers stop waiting for their end.</summary>
     private long SinceOf(Claim claim) =>
         held.Values.FirstOrDefault(one => claim.Kind == ClaimKind.Rows && one.Claim == claim with { Id = one.Claim.Id })?.Since
         ?? time.GetTimestamp();
 
-    private void Lock(Held one)
+    private static void Lock(Held one, Database database)
     {
 #if PLANTED_BUGS
         if (PlantedBugs.ConfirmsWithoutLock)
@@ -76,7 +74,7 @@ internal sealed class HeldClaims(Database? database, TimeProvider time)
             return;
         }
 #endif
-        if (database is null || one.Claim.Kind is not (ClaimKind.Writes or ClaimKind.Whole))
+        if (one.Claim.Kind is not (ClaimKind.Writes or ClaimKind.Whole))
         {
             return;
         }

@@ -6,8 +6,7 @@ namespace Picodata.Sharding;
 /// The lease of a primary outside the home (docs/internals/leases.md). One thread at a time changes it.
 /// A new claim takes effect at once. A claim's end, and a new lease, take effect when the copy of global rows is current.
 /// </summary>
-internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
-    : PlaceLease(new HeldClaims(reign.Database, reign.Time), failoverTime)
+internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime) : PlaceLease(reign.Time, failoverTime)
 {
     public bool IsHeld => Left(Now) > TimeSpan.Zero;
 
@@ -21,6 +20,7 @@ internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
     public long Add(LeaseState state)
     {
         Dictionary<(ClaimKind, uint), long> standing = Claims.Add(state.Claims) ? Claims.Standing() : Now.Standing;
+        Claims.LockTables(reign.Database);
         lock (reign.Commits.Turn)
         {
             Show(new LeaseView(Now.Period, IsHeld ? Math.Max(Now.AskedAt, state.Granted ?? 0) : Now.AskedAt, standing));
@@ -34,6 +34,7 @@ internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
     public void Complete(LeaseState state, long number)
     {
         List<Transaction> ended = Claims.EndBefore(number);
+        Claims.LockTables(reign.Database);
         Dictionary<(ClaimKind, uint), long> standing = Claims.Standing();
 
         // The locks go last. A statement that gets one of them then finds that its period is over.

@@ -5,7 +5,7 @@ namespace Picodata.Sharding;
 /// Nobody waits for a statement when the lease is lost. Each checks at its end that its <see cref="LeasePeriod"/> still lasts.
 /// </summary>
 /// <param name="failoverTime">As <see cref="CoordinatorEnvironment.FailoverTime"/>.</param>
-internal abstract class PlaceLease(HeldClaims claims, TimeSpan failoverTime)
+internal abstract class PlaceLease(TimeProvider time, TimeSpan failoverTime)
 {
     private volatile LeaseView now = new(null, 0, []);
 
@@ -13,7 +13,7 @@ internal abstract class PlaceLease(HeldClaims claims, TimeSpan failoverTime)
 
     public TimeSpan FailoverTime => failoverTime;
 
-    protected HeldClaims Claims => claims;
+    protected HeldClaims Claims { get; } = new(time);
 
     /// <summary>How long the lease of a view lasts without a renewal.</summary>
     public abstract TimeSpan Left(LeaseView view);
@@ -30,7 +30,7 @@ internal abstract class PlaceLease(HeldClaims claims, TimeSpan failoverTime)
 
     protected void Show(LeaseView next)
     {
-        (LeaseView last, now) = (now, next with { AnnouncedRows = claims.AnnouncedRows, Buckets = claims.Buckets });
+        (LeaseView last, now) = (now, next with { AnnouncedRows = Claims.AnnouncedRows, Buckets = Claims.Buckets });
         last.Outdated.SetResult();
     }
 }

@@ -64,6 +64,10 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
             lost.Doubt(lost.Epoch);
             await coordinator.Leases.DrainAsync(coordinator.SpreadSpaces, cancel).ConfigureAwait(false);
 
+            // No claim waits for the home's own direct transactions, so one of them could still be decided.
+            await Task.WhenAll(coordinator.Decisions.All.Where(decision => decision.Places.Contains(order.Replicaset))
+                .Select(decision => coordinator.Decisions.WasDecidedAsync(decision.Id, cancel).AsTask())).ConfigureAwait(false);
+
             (List<OwnerDoubts> heard, List<DbException> silent) =
                 await AskAsync(order.Replicaset, order.Replicaset, cancel).ConfigureAwait(false);
             List<SettledTransaction> all = silent.Count == 0

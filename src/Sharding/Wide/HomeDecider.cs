@@ -30,7 +30,7 @@ internal sealed class HomeDecider : IAsyncDisposable
 
     public ReignWork Work { get; } = new();
 
-    /// <summary>Only decisions, changes of maps and direct commits pass it.</summary>
+    /// <summary>Its holds stop only decisions and changes of maps.</summary>
     public CommitTurn Commits { get; }
 
     /// <summary>The home's own parts of direct blocks.</summary>

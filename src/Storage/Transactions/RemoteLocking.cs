@@ -25,7 +25,7 @@ public static class RemoteLocking
 
     /// <summary>
     /// For a wait for a table that must not be one for a client's transaction. Returns what to await before the next try: the claim, or
-    /// the end of background work. Null when a client's transaction is in the way.
+    /// the end of background or direct work. Null when a session's transaction is in the way.
     /// </summary>
     public static Task? WaitForServerAlone(this Transaction transaction, Task wait)
     {
@@ -37,7 +37,10 @@ public static class RemoteLocking
                 return wait.IsCompletedSuccessfully ? wait : null;
             }
 
-            return locks.BlockersOf(queued).Any() ? BackgroundLocking.EndOfBlocker(queued) : locks.Claims?.ServedAfter(space, queued.Mode);
+            // A rollback to a savepoint may free the table long before its transaction ends.
+            return !locks.BlockersOf(queued).Any() ? locks.Claims?.ServedAfter(space, queued.Mode)
+                : BackgroundLocking.EndOfBlocker(queued) is { } end ? Task.WhenAny(wait, end)
+                : null;
         }
     }
 

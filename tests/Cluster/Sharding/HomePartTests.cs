@@ -87,6 +87,48 @@ public sealed class HomePartTests
     }
 
     [Fact]
+    public async Task A_ticket_of_the_home_does_not_outlast_a_claim_of_buckets()
+    {
+        await using SpreadBank bank = await StartAsync();
+        IDirectTicket ticket = bank.DirectAt("home").Begin();
+        using Transaction look = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+
+        // The claim of the mover's table lock does not end while a session waits for the same lock.
+        ShardMap map = bank.Coordinator.Maps.Newest(look, Table);
+        using IDisposable claimed = bank.Coordinator.Leases.ClaimBuckets(Table.SpaceId, map, [BucketOf(AtHome)]);
+
+        Assert.False(ticket.Holds);
+    }
+
+    [Fact]
+    public async Task A_commit_at_the_home_alone_does_not_end_a_hold()
+    {
+        await using SpreadBank bank = await StartAsync();
+        CommitTurn.Hold hold = bank.Coordinator.Commits.Begin(TimeSpan.FromSeconds(1));
+
+        Assert.True(await bank.TryDirectlyAsync(Table, AtHome, Insert(AtHome)));
+
+        Assert.True(bank.Coordinator.Commits.Release(hold));
+    }
+
+    [Fact]
+    public async Task A_lock_that_does_not_wait_for_sessions_goes_on_when_a_rollback_has_freed_its_table()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using var block = new TestBlock(bank);
+        Assert.True(await block.TryRunAsync(null, 0, part => part.Insert(SpreadLists.Whole, TestTables.Tuple(SpreadLists.FirstWhole, 0))));
+        KeyValuePair<string, int>[] savepoint = block.Savepoint();
+        Assert.True(await block.TryRunAsync(Table, AtHome, Insert(AtHome)));
+        using Transaction locker = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        Task next = locker.WaitForServerAlone(locker.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait!)!;
+
+        await block.RollbackToAsync(savepoint, isHeard: () => true);
+
+        await next.WaitAsync(Patience);
+        Assert.True(await block.TryCommitAsync());
+    }
+
+    [Fact]
     public async Task A_lock_that_does_not_wait_for_sessions_waits_until_a_part_at_the_home_is_adopted()
     {
         await using SpreadBank bank = await StartAsync();

@@ -43,6 +43,18 @@ public sealed class SettlementTests
     }
 
     [Fact]
+    public async Task The_home_decides_no_direct_transaction_with_a_part_at_a_settled_replicaset()
+    {
+        await using SpreadBank bank = await StartAsync();
+        Decision stalled = bank.Coordinator.Decisions.Begin(Guid.NewGuid(), ["east"]);
+        await using LostPlace lost = await LoseAsync(bank);
+
+        await lost.EndTransactionsAsync([]);
+
+        Assert.False(bank.Coordinator.Decisions.TryDecide(stalled));
+    }
+
+    [Fact]
     public async Task A_part_is_rolled_back_when_another_place_was_never_prepared()
     {
         await using SpreadBank bank = await StartAsync();

@@ -117,7 +117,10 @@ public sealed class KeyFinder
             return null;
         }
 
-        return await RoundDraws.DrawAsync(rows, sequence).ConfigureAwait(false);
+        // With CACHE 1, values must follow the order of the locks that a call or a trigger takes before the draw.
+        return sequence.Cache > 1 || !(HasCalls || statement.Plan.CallsRoutines)
+            ? await RoundDraws.DrawAsync(rows, sequence).ConfigureAwait(false)
+            : null;
     }
 
     /// <summary>Null unless the parameters name exactly one bucket.</summary>

@@ -171,6 +171,25 @@ public sealed class HomeRowsTests(DirectCluster cluster)
         Assert.Equal(12L, await cluster.AtHomeAsync($"SELECT count(*) FROM {t} WHERE id IN ({ids.TrimEnd('|').Replace('|', ',')})"));
     }
 
+    [Fact]
+    public async Task A_serial_key_is_not_drawn_before_the_lock_of_an_earlier_call()
+    {
+        string t = await cluster.TableAsync(), update = Text("UPDATE {t} SET n = 1 WHERE id = {key}", t);
+        await cluster.AtHomeAsync($"CREATE TABLE {t}_log (id serial PRIMARY KEY); CREATE PROCEDURE {t}_lock() LANGUAGE sql AS '{update}'");
+        await cluster.UntilMovedAsync($"{t}_log");
+        await using NpgsqlConnection holder = await BeginAsync(t, "BEGIN", update), client = await cluster.Processes["i2"].OpenAsync();
+        string insert = $"INSERT INTO {t}_log DEFAULT VALUES RETURNING id";
+
+        Task<object?> later = RunAsync(client, $"CALL {t}_lock(); {insert}");
+        await cluster.Processes.UntilAsync("the call waits", async () =>
+            await cluster.AtHomeAsync($"SELECT pg_blocking_pids({client.ProcessID}) <> '{{}}'") is true);
+
+        Assert.Equal(1, await RunAsync(holder, insert));
+        await RunAsync(holder, "COMMIT");
+        await later;
+        Assert.Equal(2, await cluster.AtHomeAsync($"SELECT max(id) FROM {t}_log"));
+    }
+
     private string Text(string sql, string t) => sql.Replace("{t}", t).Replace("{key}", $"{cluster.Keys[0]}")
         .Replace("{other}", $"{cluster.OtherKeys[0]}").Replace("{home}", $"{cluster.HomeKey}")
         .Replace("{second}", $"{cluster.HomeKeys[1]}");
