@@ -258,8 +258,9 @@ internal sealed class BranchStream(
                 await Running.EndScanAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;
             case BranchCall.Savepoint:
-                await Running.SavepointAsync().ConfigureAwait(false);
-                return default;
+                return await Running.SavepointAsync().ConfigureAwait(false) == new MsgPackReader(body.Span).ReadInt64()
+                    ? default
+                    : throw new InvalidDataException("the coordinator has counted other savepoints than the branch");
             case BranchCall.RollbackTo or BranchCall.Ticket or BranchCall.StopWaiting or BranchCall.TrimBatch:
                 await ChangeLocks(call, new MsgPackReader(body.Span)).ConfigureAwait(false);
                 return default;

@@ -185,7 +185,7 @@ internal enum BranchCall : byte
     /// <summary>The ticket, true when it seizes locks. This and the next three have no answer.</summary>
     Ticket = 56,
 
-    /// <summary>Nothing. Both ends count the savepoints.</summary>
+    /// <summary>Its number. Both ends count the savepoints, and the owner ends the stream if they differ.</summary>
     Savepoint = 57,
     StopWaiting = 58,
 

@@ -108,6 +108,7 @@ internal sealed class RemoteBranch : IBranch
             call.WriteInt64(before);
         }
 
+        this.savepoints = savepoints.Count;
         return AdoptedStage.Decode(await CallAsync().ConfigureAwait(false), savepoints.Count);
     }
 
@@ -333,8 +334,8 @@ internal sealed class RemoteBranch : IBranch
     {
         if (!hasTicket)
             return new(savepoint);
-        link.Open(BranchCall.Savepoint);
-        return new(++savepoints);
+        link.Open(BranchCall.Savepoint).WriteInt64(++savepoints);
+        return new(savepoints);
     }
 
     public ValueTask RollbackToAsync(int savepoint, long ticket)

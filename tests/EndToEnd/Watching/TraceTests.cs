@@ -49,6 +49,7 @@ public sealed class TraceTests : IDisposable
             await rows.WriteAsync("-1\ta-secret\n");
         }
 
+        await DirectCluster.RunAsync(session, "SET direct_statements = off");
         string trace = NewTrace();
         await Assert.ThrowsAsync<PostgresException>(() => new NpgsqlCommand($"SELECT $1::text::int {Comment(trace)}", session) { Parameters = { new() { Value = "a-secret" } } }.ExecuteScalarAsync());
         await PathsAsync(trace, "i2:relay > i1:SELECT");

@@ -30,10 +30,13 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "WITH RECURSIVE r AS (SELECT 1 AS n UNION SELECT line FROM {o}, r WHERE customer = {key} AND line = n + 1) SELECT max(n) FROM r",
         "INSERT INTO {o} VALUES ({key}, 1, 10), ({key}, 2, 20) ON CONFLICT (customer, line) DO UPDATE SET total = excluded.total "
             + "RETURNING total",
+    ];
 
-        // These look rows up by keys that show only when they run.
+    /// <summary>Their keys show only when they run. They are direct if the client's instance plans a lookup rather than a scan.</summary>
+    private static readonly string[] WithLookups =
+    [
         "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
-        "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1 AND id < 30) "
+        "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1) "
             + "SELECT max(id) FROM r",
     ];
 
@@ -73,6 +76,11 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             Assert.NotNull(expected);
             await cluster.UntilDirectAsync(client, sql);
             Assert.Equal((sql, expected), (sql, await RunAsync(client, sql)));
+        }
+
+        foreach (string sql in WithLookups.Select(Text))
+        {
+            Assert.Equal((sql, await RunAsync(atHome, sql)), (sql, await RunAsync(client, sql)));
         }
 
         foreach (string sql in WithoutKeys.Select(Text))
