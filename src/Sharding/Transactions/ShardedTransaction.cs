@@ -133,7 +133,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple) =>
         writes.Update(table, oldPrimaryKey, newTuple);
 
-    public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey) => writes.Remove(table, BranchWrite.Delete, primaryKey);
+    public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false) =>
+        writes.Remove(table, isMove ? BranchWrite.MoveOut : BranchWrite.Delete, primaryKey);
 
     public void Settle() => writes.Settle();
 

@@ -202,7 +202,8 @@ public interface IShardedTransaction : IDisposable
     WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple);
 
     /// <inheritdoc cref="Transaction.Delete"/>
-    WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey);
+    /// <param name="isMove">Those who wait for the row are not told that it was deleted.</param>
+    WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false);
 
     /// <summary>Returns the position of the first key of a unique index that has no row in the statement's views, or -1.</summary>
     int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);

@@ -109,11 +109,14 @@ public sealed partial class ExecutionContext
         return Spread?.Find(spaceId) is { } table ? Spread.Transaction.Update(table, oldPrimaryKey, newTuple) : Transaction.Update(spaceId, oldPrimaryKey, newTuple);
     }
 
-    internal WriteResult Delete(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    /// <param name="isMove">The row goes to another partition. A waiter follows it, even if it comes back.</param>
+    internal WriteResult Delete(uint spaceId, ReadOnlySpan<byte> primaryKey, bool isMove = false)
     {
         NoteChanged(spaceId, primaryKey);
-        WriteResult result = Spread?.Find(spaceId) is { } table ? Spread.Transaction.Delete(table, primaryKey) : Transaction.Delete(spaceId, primaryKey);
-        if (result.Outcome == WriteOutcome.Done)
+        WriteResult result = Spread?.Find(spaceId) is { } table
+            ? Spread.Transaction.Delete(table, primaryKey, isMove)
+            : Transaction.Delete(spaceId, primaryKey);
+        if (result.Outcome == WriteOutcome.Done && !isMove)
         {
             Transaction.NoteDeleted(spaceId, primaryKey);
         }

@@ -36,7 +36,7 @@ internal sealed class RowMover(RoutedTarget routed)
         var tuple = new TupleWriter();
         to.WriteTuple(row, tuple, context.Transaction);
         to.NoteMoved(from, latest, row, tuple.Written, context);
-        WriteResult result = context.Delete(from.SpaceId, key);
+        WriteResult result = context.Delete(from.SpaceId, key, isMove: true);
         result = result.Outcome == WriteOutcome.Done ? to.Insert(tuple.Written, ConflictAction.Fail, null, context) : result;
         if (WriteRun.WaitFor(result, to, row, context) is { } wait)
         {

@@ -106,6 +106,28 @@ public sealed class DirectPartitionTests(DirectCluster cluster)
         Assert.Equal(1, await RunAsync(client, read));
     }
 
+    [Theory]
+    [InlineData("on", "{key}")]
+    [InlineData("off", "{key}")]
+    [InlineData("off", "{home}")]
+    public async Task A_waiter_follows_a_row_that_comes_back_to_its_partition(string direct, string tenant)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(Text(Definitions.Replace("{primary}", ", PRIMARY KEY (tenant, day)"), t));
+        await cluster.UntilAllDirectAsync("i3", Text("DELETE FROM {p}", t), [Text($"INSERT INTO {{p}} VALUES ({tenant}, 1, 0)", t)]);
+        await using NpgsqlConnection holder = await cluster.Processes["i3"].OpenAsync(), waiter = await cluster.Processes["i3"].OpenAsync();
+        await Task.WhenAll(new[] { holder, waiter }.Select(client => RunAsync(client, $"SET direct_statements = {direct}")));
+        string move = Text($"UPDATE {{p}} SET day = 12 - day WHERE tenant = {tenant}", t);
+        await RunAsync(holder, $"BEGIN; {move}; {move}");
+        Task<object?> waiting = RunAsync(waiter, Text($"UPDATE {{p}} SET n = 5 WHERE tenant = {tenant} RETURNING day", t));
+        await cluster.Processes.UntilAsync("the update waits", async () =>
+            await cluster.AtHomeAsync($"SELECT pg_blocking_pids({waiter.ProcessID}) <> '{{}}'") is true);
+
+        await RunAsync(holder, "COMMIT");
+
+        Assert.Equal(1, await waiting);
+    }
+
     private async Task<string> RowsAsync(string t) =>
         $"{await cluster.AtHomeAsync(Text("SELECT string_agg(tableoid::regclass || p::text, ' ' ORDER BY day, n) FROM {p} p", t))}";
 

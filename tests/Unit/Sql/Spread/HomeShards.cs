@@ -206,7 +206,7 @@ internal sealed class HomeShards(Database database) : IShards
 
         public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple) => Use(table, false).Update(table.SpaceId, oldPrimaryKey, newTuple);
 
-        public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey) => Use(table, false).Delete(table.SpaceId, primaryKey);
+        public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove) => Use(table, false).Delete(table.SpaceId, primaryKey);
 
         public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
             keys.ToList().FindIndex(key => !TryGet(table, indexId, key.Span, out _));
