@@ -36,7 +36,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>Those of their tables that are not just searched for equal values in an index.</summary>
     public List<TableDef> Scanned { get; } = [];
 
-    /// <summary>The oids of the partitions that the plan's scans stand for. It has an input for each one that it may read.</summary>
+    /// <summary>The oids of the partitions that the plan's scans and inserts stand for, also those that it does not read.</summary>
     public HashSet<uint> Partitions { get; } = [];
 
     /// <summary>Of a value of a key.</summary>
@@ -144,6 +144,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     private void AddNewRows(InsertNode insert)
     {
+        // ON CONFLICT reads only the partition that the new row goes to, and needs no view for that.
+        Partitions.UnionWith(insert.Table.IsRouted ? insert.Table.Holders.Select(holder => holder.Oid) : []);
         IReadOnlyList<IReadOnlyList<BoundExpression>?>? rows = (insert.Source as ValuesNode)?.Rows;
         foreach (IReadOnlyList<BoundExpression>? row in rows ?? [null])
         {

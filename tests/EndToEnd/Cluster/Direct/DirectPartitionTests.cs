@@ -23,7 +23,8 @@ public sealed class DirectPartitionTests(DirectCluster cluster)
     [
         "INSERT INTO {p} VALUES ({key}, 1, 1)",
         "INSERT INTO {p} VALUES ({key}, 11, 2), ({key}, 21, 3)",
-        "INSERT INTO {p} VALUES ({other}, 12, 4), ({home}, 2, 5)",
+        "INSERT INTO {p} VALUES ({other}, 12, 4)",
+        "INSERT INTO {p} VALUES ({home}, 2, 5) ON CONFLICT DO NOTHING",
         "INSERT INTO {p}_b VALUES (6, 13, {key})",
         "INSERT INTO {p}_c VALUES ({key}, 22, 7)",
         "INSERT INTO {p} VALUES ({key}, 99, 0)",
@@ -59,6 +60,25 @@ public sealed class DirectPartitionTests(DirectCluster cluster)
 
         Assert.Equal(rows, await RowsAsync(t));
         Assert.EndsWith("|3=1 12=4|", expected);
+    }
+
+    [Fact]
+    public async Task A_prepared_upsert_is_direct()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(Text(Definitions.Replace("{primary}", ", PRIMARY KEY (tenant, day)"), t));
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        string sql = Text("INSERT INTO {p} AS p VALUES ($1, $2, 1) ON CONFLICT (tenant, day) DO UPDATE SET n = p.n + 1 RETURNING n", t);
+        await using var upsert = new NpgsqlCommand(sql, client);
+        upsert.Parameters.AddRange(new NpgsqlParameter[] { new() { Value = cluster.Keys[0] }, new() { Value = 11 } });
+        await upsert.PrepareAsync();
+        int runs = 0;
+
+        await cluster.Processes.UntilAsync("the upsert is direct", async () =>
+        {
+            Assert.Equal(++runs, await upsert.ExecuteScalarAsync());
+            return await cluster.AtHomeAsync(WasDirect(client)) is true && runs > 1;
+        });
     }
 
     /// <summary>The first key says nothing about the bucket of a row in the second partition.</summary>
