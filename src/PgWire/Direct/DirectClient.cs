@@ -19,6 +19,7 @@ internal sealed class DirectClient : IDisposable
     private readonly ClientActivity activity;
     private readonly BlockBackoff backoff = new();
     private readonly DirectBackoff scriptBackoff = new();
+    private readonly TravelHabit habit = new();
     private readonly BlockWatcher watcher;
     private readonly RoundStopper rounds;
 
@@ -223,8 +224,7 @@ internal sealed class DirectClient : IDisposable
         DirectReply reply;
         if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
         {
-            activity.NoteOwner(replica);
-            reply = await rounds.RunAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
+            reply = await RunAtAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
             rented = null;
             if (reply.Refusal is null or HomeReason.TooLong)
             {
@@ -244,21 +244,42 @@ internal sealed class DirectClient : IDisposable
             return DirectReply.Left(refusal);
         }
 
-        if (route.Owner is not null)
-        {
-            activity.NoteOwner(route.Owner);
-        }
-
-        reply = await rounds.RunAsync(route.Owner, route.Request, rented).ConfigureAwait(false);
-        if (reply.Owner is { } first && direct.Places.Find(first) is { } owner)
-        {
-            activity.NoteOwner(owner);
-            reply = await rounds.RunAsync(owner, route.Request with { MayTravel = false }).ConfigureAwait(false);
-        }
-
+        reply = await RunAtOwnerAsync(route, rented).ConfigureAwait(false);
         route.Backoff?.NoteReply(reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
         return reply;
+    }
+
+    private ValueTask<DirectReply> RunAtOwnerAsync(in RoundRoute route, RentedSession? rented) =>
+        route is not { Request.MayTravel: true, Owner: { } nearest } ? RunAtAsync(route.Owner, route.Request, rented)
+        : !InBlock && habit.Replicaset is { } usual ? TravelAsync(direct.Places.Find(usual) ?? nearest, route.Request, rented)
+        : TravelAsync(nearest, route.Request, rented);
+
+    /// <summary>Runs a round without a visible key. It goes on once if its first rows are elsewhere.</summary>
+    private async ValueTask<DirectReply> TravelAsync(DirectOwner owner, DirectRequest request, RentedSession? rented)
+    {
+        DirectReply reply = await RunAtAsync(owner, request, rented).ConfigureAwait(false);
+        if (reply.Owner is { } first && direct.Places.Find(first) is { } next)
+        {
+            reply = await RunAtAsync(owner = next, request with { MayTravel = false }, null).ConfigureAwait(false);
+        }
+
+        if (!InBlock)
+        {
+            habit.Note(owner.Replicaset);
+        }
+
+        return reply;
+    }
+
+    private ValueTask<DirectReply> RunAtAsync(DirectOwner? owner, DirectRequest request, RentedSession? rented)
+    {
+        if (owner is not null)
+        {
+            activity.NoteOwner(owner);
+        }
+
+        return rounds.RunAsync(owner, request, rented);
     }
 
     private DirectRequest RequestOf(DirectRound round, RestingSession session, long ticket) =>

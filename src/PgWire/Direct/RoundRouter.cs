@@ -153,7 +153,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             return new RoundRoute(request, inBlock ? null : HomeReason.Command) { Owner = holder };
         }
 
-        (DirectOwner? owner, int? bucket, HomeReason? refusal) = (null, null, null);
+        (DirectOwner? owner, int? bucket, HomeReason? refusal, bool isWide) = (null, null, null, false);
         foreach (DirectStatement statement in keys.Found)
         {
             if (statement.Tables.Length == 0)
@@ -170,10 +170,13 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 : its is null && (several.Count == 0 || several.Any(access => access.IsUnkeyed)) ? HomeReason.NoKey
                 : HomeReason.HomeBucket;
 
+            isWide |= its is null || (lead is not null && found != owner);
             DirectOwner? chosen = lead is null ? found : Choose(owner, found, commits);
             (lead, owner, bucket) = lead is null || chosen != owner ? (statement, chosen, its) : (lead, owner, bucket);
         }
 
+        // The home would decide this commit anyway, and its session needs fewer messages for it than joined parts do.
+        refusal ??= commits && isWide && owner is { IsHome: true } ? HomeReason.HomeBucket : null;
         if (lead is null)
         {
             lead = keys.Found.Find(statement => statement.MayUseRows) ?? keys.Found.FirstOrDefault();
@@ -188,27 +191,26 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             refusal = !inBlock ? HomeReason.HomeTable : owner is null ? HomeReason.Unavailable : null;
         }
 
-        // A block stays at primaries, because it may write later. A command before the statement might ask for the primary.
-        // A new prepared statement needs current definitions.
-        bool mayBeStale = !inBlock && IsAlone(keys) && bucket is not null && request.Describes is null
-            && DirectSessions.MayPreferReplica(request.Profile, round.Steps[^1].Text);
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
-        request = request with
-        {
-            Spaces = spaces,
-            Bucket = bucket,
-            Drawn = lead?.Drawn,
-            MayCommit = commits,
-            MayTravel = mayTravel,
-        };
+        request = request with { Spaces = spaces, Bucket = bucket, Drawn = lead?.Drawn, MayCommit = commits, MayTravel = mayTravel };
         return new RoundRoute(request, refusal)
         {
             Owner = owner,
-            Replica = mayBeStale && keys.ReaderOf(lead!) is not Reader.Leader and var reader
-                ? places.ReplicaOf(lead!.Tables[0], bucket!.Value, reader)
-                : null,
+
+            // A block stays at primaries, because it may write later.
+            Replica = inBlock || bucket is null ? null : ReplicaOf(keys, request, round, bucket.Value),
         };
     }
+
+    /// <summary>
+    /// Null when a primary has to read. A command before the statement might ask for the primary, and a new prepared statement needs
+    /// current definitions.
+    /// </summary>
+    private DirectOwner? ReplicaOf(KeyFinder keys, DirectRequest request, DirectRound round, int bucket) =>
+        IsAlone(keys) && request.Describes is null && DirectSessions.MayPreferReplica(request.Profile, round.Steps[^1].Text)
+        && keys.ReaderOf(keys.Found[0]) is not Reader.Leader and var reader
+            ? places.ReplicaOf(keys.Found[0].Tables[0], bucket, reader)
+            : null;
 
     /// <summary>A round that names no spread tables goes where that costs least. It travels on if its rows are elsewhere.</summary>
     private DirectOwner? OwnerWithoutKey(KeyFinder keys, BlockState? block) =>

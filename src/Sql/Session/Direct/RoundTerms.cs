@@ -6,10 +6,13 @@ namespace Picodata.Sql;
 /// <param name="MayCommit">False when the client's instance would have the round repeated after a lost answer.</param>
 /// <param name="Drawn">The value that the client's instance has drawn for a key.</param>
 /// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
-public readonly record struct RoundTerms(
+public sealed record RoundTerms(
     IDirectTicket? Ticket, IReadOnlyList<(string Name, DirectText Text)> Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
     CancellationToken Lost = default)
 {
+    /// <summary>For the time between rounds.</summary>
+    internal static RoundTerms None { get; } = new(null, []);
+
     /// <summary>The <see cref="Storage.Transaction.Ticket"/> of its transaction at all owners.</summary>
     public long LockTicket { get; init; }
 
@@ -25,7 +28,7 @@ public readonly record struct RoundTerms(
     public byte[]? Settings { get; init; }
 
     /// <summary>The client's <see cref="DirectDraws.Taken"/>, for a round that seems to ask for such a value. Else empty.</summary>
-    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get => field ?? []; init; }
+    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];
 }
 
 /// <summary>What a round has left.</summary>

@@ -13,7 +13,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Each request and each reply of a block carries its notifications.</summary>
     private const long MostNotifiedBytes = 64 * 1024;
 
-    private RoundTerms terms;
+    private RoundTerms terms = RoundTerms.None;
     private IDirectBlock? part;
     private Transaction? storage;
     private IShardedTransaction? elsewhere;
@@ -207,7 +207,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Forgets the round and the block.</summary>
     public void Clear()
     {
-        (terms, part, storage, elsewhere, Block, taken, Notifications) = (default, null, null, null, null, null, []);
+        (terms, part, storage, elsewhere, Block, taken, Notifications) = (RoundTerms.None, null, null, null, null, null, []);
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 

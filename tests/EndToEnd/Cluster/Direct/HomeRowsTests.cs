@@ -39,11 +39,15 @@ public sealed class HomeRowsTests(DirectCluster cluster)
     [Theory]
     [InlineData("i1")]
     [InlineData("i2")]
-    public async Task A_statement_that_writes_at_the_home_and_elsewhere_is_direct(string instance)
+    public async Task A_call_that_writes_at_the_home_and_then_elsewhere_is_direct(string instance)
     {
         string t = await TablesAsync();
-        string[] statements = Texts(
-            t, "UPDATE {t} SET n = n + 1 WHERE id IN ({key}, {home})", "SELECT sum(n) FROM {t} WHERE id IN ({key}, {home})");
+        await cluster.AtHomeAsync(Text(
+            """
+            CREATE PROCEDURE {t}_both() LANGUAGE sql AS 'UPDATE {t} SET n = 1 WHERE id = {home}; UPDATE {t} SET n = 1 WHERE id = {key}'
+            """,
+            t));
+        string[] statements = Texts(t, "CALL {t}_both()", "SELECT sum(n) FROM {t} WHERE id IN ({key}, {home})");
 
         Assert.Equal("no row|2|", await cluster.UntilAllDirectAsync(instance, Text(Reset, t), statements));
     }
