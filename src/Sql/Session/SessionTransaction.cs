@@ -119,6 +119,9 @@ internal sealed class SessionTransaction(
     /// <summary>Opens a block that was begun at another instance.</summary>
     public void OpenBlock(BlockState begun)
     {
+        // A Parse at rest may have begun an empty transaction, which lacks the block's isolation level.
+        Storage?.Dispose();
+        Storage = null;
         block.Modes = Modes with { IsolationName = begun.Isolation ?? Modes.IsolationName, IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
         block.IsOpen = true;
         evaluation.TransactionTimestamp = begun.Timestamp;

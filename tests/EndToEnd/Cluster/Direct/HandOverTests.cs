@@ -31,6 +31,20 @@ public sealed class HandOverTests(DirectCluster cluster)
         Assert.Equal(1L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 
+    /// <summary>The statement is too long for a round. So the session parses it, and reads the clock, before it gets the block.</summary>
+    [Fact]
+    public async Task A_block_keeps_its_snapshot_when_its_session_has_begun_a_transaction_for_a_literal()
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT n FROM {t} WHERE id = {cluster.HomeKey}";
+        await cluster.AtHomeAsync($"INSERT INTO {t} VALUES ({cluster.HomeKey})");
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, "BEGIN ISOLATION LEVEL REPEATABLE READ", at: "i1");
+        await cluster.AtHomeAsync($"UPDATE {t} SET n = 5 WHERE id = {cluster.HomeKey}");
+
+        await RunAsync(client, $"SELECT 'now'::timestamptz -- {new string('x', 70_000)}");
+
+        Assert.Equal(0, await RunAsync(client, read));
+    }
+
     [Fact]
     public async Task Generated_blocks_give_what_a_session_gives()
     {
