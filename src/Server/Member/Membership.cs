@@ -214,7 +214,7 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
         }
 
         ClusterModel model = ClusterModel.From(words.Image);
-        return replicaset(model) is { } name && model.ReignOf(name) is { } reign && reign.Primary != SelfIfKnown?.Name
+        return replicaset(model) is { } name && model.Reigns.TryGetValue(name, out ReignRow? reign) && reign.Primary != SelfIfKnown?.Name
             && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) ? model.AddressOf(primary) : null;
     }
 

@@ -18,6 +18,9 @@ internal sealed class LocalHome(Coordinator home) : IHomeLink
                 // No cancel reaches a statement that waits for its value.
                 using TimeLimit limit = home.Time.Limit(Lease.FailoverTime, CancellationToken.None);
                 await home.Database.WaitDurableAsync(number, limit.Token).ConfigureAwait(false);
+
+                // The waiters may commit, so they must not continue on the thread that writes the log.
+                await PoolThread.Anew;
             }
 
             return range.Count > 0 ? range : null;

@@ -47,12 +47,13 @@ public static class SequenceWire
 
         var frames = new BranchFrames(stream);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
+        Func<Task> answer = () => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask();
         try
         {
             // An answer may be sent on the log's thread.
             while (await SharedThread.LeaveDuring(frames.ReadAsync(ending.Token)) && frames.Kind == BranchCall.Ask)
             {
-                await work.RunAsync(() => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask()).ConfigureAwait(false);
+                await work.RunAsync(answer).ConfigureAwait(false);
                 await frames.SendAsync(ending.Token).ConfigureAwait(false);
             }
         }

@@ -1,3 +1,5 @@
+using System.Threading.Tasks.Sources;
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
@@ -8,11 +10,12 @@ namespace Picodata.Sharding;
 /// 1. One request to the home runs at a time. With CACHE 1 it draws only for those who were waiting before it was sent, so values grow
 ///    across the cluster.
 /// 2. The rest of a range is used only within its period of the lease. After that the home is asked whether it is still current.
+/// 3. When the home's answer arrives on a polling thread, the waiters continue there. Their statements leave it before they block.
 /// </summary>
 internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
 {
     private readonly Lock gate = new();
-    private readonly Queue<(TaskCompletionSource<SequenceRange?> Answer, LeasePeriod Period)> waiters = [];
+    private readonly Queue<Waiter> waiters = [];
     private SequenceRange left = new(sequenceId, 0, 0, 0, 0);
     private LeasePeriod? periodOfLeft;
     private bool isAsking;
@@ -21,7 +24,7 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
     /// <param name="period">The caller has found that no change is announced in it.</param>
     public ValueTask<SequenceRange?> NextAsync(LeasePeriod period)
     {
-        TaskCompletionSource<SequenceRange?> waiter;
+        Waiter waiter;
         bool asks;
         lock (gate)
         {
@@ -33,13 +36,12 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
                 return new ValueTask<SequenceRange?>(TakeOne());
             }
 
-            waiter = new TaskCompletionSource<SequenceRange?>(TaskCreationOptions.RunContinuationsAsynchronously);
-            waiters.Enqueue((waiter, period));
+            waiters.Enqueue(waiter = new Waiter(period));
             (asks, isAsking) = (!isAsking, true);
         }
 
         _ = asks ? AskAsync() : null;
-        return new ValueTask<SequenceRange?>(waiter.Task);
+        return new ValueTask<SequenceRange?>(waiter, 0);
     }
 
     private SequenceRange TakeOne()
@@ -53,21 +55,36 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
         while (NextRequest() is (int served and > 0, SequenceRange rest))
         {
             LeasePeriod? period = home.Lease.Now.Period;
-            SequenceRange? range = await home.DrawAsync(served, rest).ConfigureAwait(false);
-            lock (gate)
-            {
-                (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);
-                for (; served > 0 && (range is null || left.Count > 0); served--)
-                {
-                    waiters.Dequeue().Answer.SetResult(range is null ? null : TakeOne());
-                }
+            Task<SequenceRange?> asking = home.DrawAsync(served, rest);
 
-                while (left.Count > 0 && waiters.Count > 0 && waiters.Peek().Period == periodOfLeft)
-                {
-                    waiters.Dequeue().Answer.SetResult(TakeOne());
-                }
+            // Without a wait this is still the first waiter's call, which others must not hold up.
+            bool hasWaited = !asking.IsCompleted;
+            foreach ((Waiter waiter, SequenceRange? value) in Share(await asking.ConfigureAwait(false), served, period))
+            {
+                waiter.Answer(value, continuesHere: hasWaited && PollingThread.IsCurrent);
             }
         }
+    }
+
+    /// <summary>Divides the home's answer among the waiters that it was asked for, and gives later ones what is left.</summary>
+    private List<(Waiter, SequenceRange?)> Share(SequenceRange? range, int served, LeasePeriod? period)
+    {
+        var shares = new List<(Waiter, SequenceRange?)>(served);
+        lock (gate)
+        {
+            (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);
+            for (; served > 0 && (range is null || left.Count > 0); served--)
+            {
+                shares.Add((waiters.Dequeue(), range is null ? null : TakeOne()));
+            }
+
+            while (left.Count > 0 && waiters.Count > 0 && waiters.Peek().Period == periodOfLeft)
+            {
+                shares.Add((waiters.Dequeue(), TakeOne()));
+            }
+        }
+
+        return shares;
     }
 
     private (int Served, SequenceRange Left) NextRequest()
@@ -79,5 +96,25 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
             periodOfLeft = isAsking ? null : periodOfLeft;
             return (waiters.Count, left);
         }
+    }
+
+    private sealed class Waiter(LeasePeriod period) : IValueTaskSource<SequenceRange?>
+    {
+        private ManualResetValueTaskSourceCore<SequenceRange?> source;
+
+        public LeasePeriod Period => period;
+
+        public void Answer(SequenceRange? value, bool continuesHere)
+        {
+            source.RunContinuationsAsynchronously = !continuesHere;
+            source.SetResult(value);
+        }
+
+        public SequenceRange? GetResult(short token) => source.GetResult(token);
+
+        public ValueTaskSourceStatus GetStatus(short token) => source.GetStatus(token);
+
+        public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+            source.OnCompleted(continuation, state, token, flags);
     }
 }
