@@ -165,20 +165,35 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     }
 
     /// <summary>Waits for bytes of the client in a direct block. The session takes the block over when that is due.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask WaitInBlockAsync(HomeClient direct)
     {
-        Task filling = connection.FillAsync().AsTask();
-        bool clock = false;
+        (WakeableWait wait, bool clock) = (direct.Wait, false);
+        wait.Begin(connection.FillAsync());
         try
         {
-            _isAtRest &= !await direct.HandOverBeforeAsync(filling).ConfigureAwait(false);
-            clock = !_isAtRest && connection.StartIdleClock(session);
+            do
+            {
+                await wait.NextAsync().ConfigureAwait(false);
+                if (wait.TakeWake() && direct.IsDue)
+                {
+                    await direct.TellAsync(HomeReason.Idle).ConfigureAwait(false);
+                    (_isAtRest, clock) = (false, connection.StartIdleClock(session));
+                }
+            }
+            while (!wait.HasEnded);
         }
         finally
         {
-            await filling.ConfigureAwait(false);
+            // After a failure the reader must be done before it is disposed of.
+            while (!wait.HasEnded)
+            {
+                wait.TakeWake();
+                await wait.NextAsync().ConfigureAwait(false);
+            }
         }
 
+        wait.End();
         if (clock)
         {
             connection.StopIdleClock();

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -12,17 +13,22 @@ internal sealed class HomeClient : IDisposable
     private readonly ISqlSession session;
     private readonly DirectStatements direct;
     private readonly DirectClient client;
-    private volatile TaskCompletionSource due = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public HomeClient(ISqlSession session, DirectStatements direct)
     {
         (this.session, this.direct) = (session, direct);
-        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans()) { BlockIsDue = () => due.TrySetResult() };
+        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans()) { BlockIsDue = Wait.Wake };
         session.DirectKey = SessionNotes.NewKey();
         session.WatchCancels(client.Stop);
     }
 
     public bool InBlock => client.InBlock;
+
+    /// <summary>For the client's bytes in a block. It is woken when the block may have become due.</summary>
+    public WakeableWait Wait { get; } = new();
+
+    /// <inheritdoc cref="DirectClient.IsDue"/>
+    public bool IsDue => client.IsDue;
 
     /// <inheritdoc cref="DirectClient.Status"/>
     public TransactionStatus Status => client.Status;
@@ -80,27 +86,6 @@ internal sealed class HomeClient : IDisposable
 
     /// <summary>Gives the session what it has missed, and the open block.</summary>
     public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
-
-    /// <summary>Waits for the client's next bytes. Returns true instead when the open block has become due, and was handed over.</summary>
-    public async ValueTask<bool> HandOverBeforeAsync(Task filling)
-    {
-        while (!filling.IsCompleted || due.Task.IsCompleted)
-        {
-            if (await Task.WhenAny(due.Task, filling).ConfigureAwait(false) == filling)
-            {
-                return false;
-            }
-
-            due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (client.IsDue)
-            {
-                await TellAsync(HomeReason.Idle).ConfigureAwait(false);
-                return true;
-            }
-        }
-
-        return false;
-    }
 
     public void Dispose() => client.Dispose();
 }

@@ -1,12 +1,12 @@
 using System.Threading.Tasks.Sources;
 
-namespace Picodata.Server;
+namespace Picodata.Core;
 
 /// <summary>
-/// Whether it is worth trying to read (or to write) a socket again. One side tries and waits, any thread tells. What is told while nobody waits is kept, so
-/// that nothing is missed between a try and a wait: the mark is taken before the try.
+/// Whether it is worth trying something again, such as reading a socket. One side tries and waits, and any thread tells. What is told
+/// while nobody waits is kept. The mark is taken before the try, so nothing is missed between a try and a wait.
 /// </summary>
-internal sealed class Readiness : IValueTaskSource
+public sealed class Readiness : IValueTaskSource
 {
     private const int Unknown = 0, Told = 1, Awaited = 2;
 
