@@ -11,15 +11,19 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
     /// <summary>Returns nothing for a success, else an ErrorResponse. After null the parts are as they were.</summary>
     public ValueTask<byte[]?> CommitAsync()
     {
-        if (block.Notifications.Count == 0)
+        if (block.Notifications.Length == 0)
         {
             return CommitPartsAsync();
         }
 
         // The home commits a block that has only notified as cheaply as it would deliver for it.
         var batch = new DirectBatch(block.Id, DirectSessions.DatabaseOf(profile), block.Notifications);
-        return block.Parts.Any(part => part.HasWritten) ? direct.Places.Courier!.CommitAsync(batch, CommitPartsAsync, OutcomeOf) : default;
+        return Array.Exists(block.Parts, HasWritten)
+            ? direct.Places.Courier!.CommitAsync(batch, CommitPartsAsync, OutcomeOf)
+            : default;
     }
+
+    private static bool HasWritten(BlockPart part) => part.HasWritten;
 
     private static CommitOutcome OutcomeOf(byte[]? error) => error switch
     {
@@ -30,7 +34,7 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
 
     private async ValueTask<byte[]?> CommitPartsAsync()
     {
-        BlockPart[] written = [.. block.Parts.Where(part => part.HasWritten)];
+        BlockPart[] written = Array.TrueForAll(block.Parts, HasWritten) ? block.Parts : Array.FindAll(block.Parts, HasWritten);
         if (written.Length == 0)
         {
             // Only the first part hears of the commit, so that the block is counted once.
@@ -57,8 +61,13 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
             return null;
         }
 
-        // A part that is prepared does not hear of this rollback, because only the decider ends it.
-        await RollbackAsync(block.Parts.Where(part => part.Owner != name && (!part.HasWritten || error.Length > 0))).ConfigureAwait(false);
+        if (block.Parts.Length > 1)
+        {
+            // A part that is prepared does not hear of this rollback, because only the decider ends it.
+            await RollbackAsync(block.Parts.Where(part => part.Owner != name && (!part.HasWritten || error.Length > 0)))
+                .ConfigureAwait(false);
+        }
+
         return error;
     }
 

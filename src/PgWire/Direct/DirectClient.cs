@@ -318,7 +318,9 @@ internal sealed class DirectClient : IDisposable
             watcher.NoteStep(profile, rest, text);
         }
 
-        return before is null ? default : new BlockEnding(direct, profile, before, activity).RollbackAsync(before.Parts, rest);
+        return before is null || rest?.Continues(before) == true
+            ? default
+            : new BlockEnding(direct, profile, before, activity).RollbackAsync(before.Parts, rest);
     }
 
     /// <summary>Carries out the COMMIT of a round. Returns the reply that the client gets.</summary>
@@ -328,7 +330,7 @@ internal sealed class DirectClient : IDisposable
         if (await ending.CommitAsync().ConfigureAwait(false) is not { } error)
         {
             // The home repeats the round. It takes the round back at the parts that it adopts, and does not hear of the new ones.
-            await ending.RollbackAsync(reply.Block!.Parts.Skip(Block?.State.Parts.Count ?? 0)).ConfigureAwait(false);
+            await ending.RollbackAsync(reply.Block!.Parts.Skip(Block?.State.Parts.Length ?? 0)).ConfigureAwait(false);
             return DirectReply.Left(HomeReason.Unavailable);
         }
 

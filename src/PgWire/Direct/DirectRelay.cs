@@ -35,8 +35,10 @@ internal sealed partial class DirectRelay(
         await using CancellationTokenRegistration ending = cancel.Register(() => client.Stop(forGood: true));
         for (bool isGuest = false; ;)
         {
-            ValueTask<ReadResult> reading = fromClient.ReadAsync(cancel);
+            // The relay ends this read by CancelPendingRead. A token would have to be registered for each round.
+            ValueTask<ReadResult> reading = fromClient.ReadAsync(CancellationToken.None);
             ReadResult read = isGuest ? await SharedThread.LeaveDuring(reading) : await reading.ConfigureAwait(false);
+            cancel.ThrowIfCancellationRequested();
             isGuest = false;
             ReadOnlySequence<byte> buffer = read.Buffer;
             while (!buffer.IsEmpty)

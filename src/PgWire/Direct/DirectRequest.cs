@@ -16,7 +16,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     public int? SenderId { get; init; }
 
     /// <inheritdoc cref="DirectRound.Prepared"/>
-    public IReadOnlyList<(string Name, DirectText Text)> Prepared { get; init; } = [];
+    public (string Name, DirectText Text)[] Prepared { get; init; } = [];
 
     /// <summary>The name of the statement that it prepares for later rounds; null for none. The reply gives its types.</summary>
     public string? Describes { get; init; }
@@ -52,7 +52,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     public byte[]? Settings { get; init; }
 
     /// <inheritdoc cref="RoundTerms.Taken"/>
-    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];
+    public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
 
     /// <summary>What is to be done to the block's part in place of messages. A success has an empty answer.</summary>
     public PartAction Action { get; init; }

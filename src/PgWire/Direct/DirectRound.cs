@@ -29,8 +29,6 @@ internal sealed class DirectRound
 
     private readonly Func<string, StatementText?> find;
     private readonly bool mayName, mayNamePortals;
-    private List<(string Name, DirectText Text)>? prepared;
-    private List<string>? closed;
     private int preparedCharacters;
 
     /// <summary>Of the messages that were read, the bytes up to the end of the last Execute or Flush.</summary>
@@ -51,7 +49,7 @@ internal sealed class DirectRound
     public List<RoundStep> Steps { get; } = new(1);
 
     /// <summary>The statements that it names, and that were prepared before it.</summary>
-    public IReadOnlyList<(string Name, DirectText Text)> Prepared => (IReadOnlyList<(string, DirectText)>?)prepared ?? [];
+    public (string Name, DirectText Text)[] Prepared { get; private set; } = [];
 
     /// <summary>Its last Parse of the unnamed statement; null when it has none.</summary>
     public DirectText? Parsed { get; private set; }
@@ -59,8 +57,8 @@ internal sealed class DirectRound
     /// <summary>The one named statement that it prepares; null when it has none.</summary>
     public (string Name, DirectText Text)? Named { get; private set; }
 
-    /// <summary>The existing statements that it closes before it does anything else.</summary>
-    public IReadOnlyList<string> Closed => (IReadOnlyList<string>?)closed ?? [];
+    /// <summary>The existing statements that it closes before it does anything else; null for none.</summary>
+    public List<string>? Closed { get; private set; }
 
     /// <summary>The number of its Close messages for statements.</summary>
     public int Closes { get; private set; }
@@ -162,13 +160,13 @@ internal sealed class DirectRound
         bool closes = mayName && Exists(name);
         if (closes)
         {
-            (closed ??= []).Add(name);
+            (Closed ??= []).Add(name);
         }
 
         return closes;
     }
 
-    private bool Exists(string name) => closed?.Contains(name) != true && find(name) is not null;
+    private bool Exists(string name) => Closed?.Contains(name) != true && find(name) is not null;
 
     /// <summary>Reads messages until one ends the round, one cannot be direct, or none is left. True for a complete round.</summary>
     private bool TryRead(ReadOnlyMemory<byte> all)
@@ -241,7 +239,7 @@ internal sealed class DirectRound
     /// <summary>True when the messages that were read can be a round by themselves.</summary>
     private bool IsComplete()
     {
-        OnlyDescribes = (describes || Named is not null) && prepared is null && Steps is [{ Binding.IsEmpty: true }];
+        OnlyDescribes = (describes || Named is not null) && Prepared is [] && Steps is [{ Binding.IsEmpty: true }];
         return OnlyDescribes || (Steps.Count == 0 ? !describes : Steps.TrueForAll(step => !step.Binding.IsEmpty));
     }
 
@@ -294,21 +292,21 @@ internal sealed class DirectRound
             return parsed;
         }
 
-        for (int i = 0; i < prepared?.Count; i++)
+        foreach ((string earlier, DirectText its) in Prepared)
         {
-            if (prepared[i].Name == name)
+            if (earlier == name)
             {
-                return prepared[i].Text;
+                return its;
             }
         }
 
-        DirectText? text = closed?.Contains(name) == true ? null : find(name)?.Direct;
+        DirectText? text = Closed?.Contains(name) == true ? null : find(name)?.Direct;
         if (text is null || (preparedCharacters += text.Sql.Length) > MostPreparedCharacters)
         {
             return null;
         }
 
-        (prepared ??= new(1)).Add((name, text));
+        Prepared = [.. Prepared, (name, text)];
         return text;
     }
 }

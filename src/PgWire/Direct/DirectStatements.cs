@@ -46,7 +46,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         }
 
         rented?.GiveBack();
-        BlockState? withRows = request.Block is { Portals.Count: > 0 } block && block.Portals.Any(open => open.RowCount > 0) ? block : null;
+        BlockState? withRows = request.Block is { Portals: not [] } block && block.Portals.Any(open => open.RowCount > 0) ? block : null;
         request = withRows is null ? request : request with { Block = withRows.WithoutRows() };
         ValueTask<DirectReply> asking = request.NeedsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request);
         return ReplyAsync(request, withRows is null ? asking : AddRowsAsync(asking, withRows));
@@ -78,8 +78,11 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return reply;
     }
 
+    private ValueTask<DirectReply> ReplyAsync(DirectRequest request, ValueTask<DirectReply> running) =>
+        running.IsCompletedSuccessfully && Traces.Current is null ? running : AwaitReplyAsync(request, running);
+
     /// <summary>Only what may have committed gives an error. Anything else is left to the home.</summary>
-    private async ValueTask<DirectReply> ReplyAsync(DirectRequest request, ValueTask<DirectReply> running)
+    private async ValueTask<DirectReply> AwaitReplyAsync(DirectRequest request, ValueTask<DirectReply> running)
     {
         DbException error;
         try
@@ -149,7 +152,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         {
             IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
             return usesRows && rows is null ? default
-                : isRound ? await new RentedRound(session, request, places.Courier).RunAsync(rows, lost).ConfigureAwait(false)
+                : isRound ? await RentedRound.Of(session).RunAsync(request, rows, places.Courier, lost).ConfigureAwait(false)
                 : await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
         }
         finally
@@ -182,7 +185,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
         try
         {
-            BlockPart[] others = [.. block.Parts.Where(other => other.Owner != rows.Replicaset)];
+            BlockPart[] others = Array.FindAll(block.Parts, other => other.Owner != rows.Replicaset);
             return new DirectReply(await session.CommitAsync(part, others).ConfigureAwait(false) ? [] : null);
         }
         catch

@@ -3,12 +3,24 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>Gathers the answer of a round in a rented session. Nothing goes out before the round's end, so its size is limited.</summary>
-internal sealed class HeldOutput(FrameWriter writer, RentedSession session, int mostBytes) : FrameOutput(writer)
+internal sealed class HeldOutput(FrameWriter writer, RentedSession session) : FrameOutput(writer)
 {
     /// <summary>The bytes that the session takes for sent.</summary>
     private int flushed;
 
+    private int mostBytes;
+
     public override int PendingBytes => Writer.Pending - flushed;
+
+    /// <summary>Begins an answer that may have so many bytes.</summary>
+    public void Begin(int most) => (mostBytes, flushed) = (most, 0);
+
+    /// <summary>Forgets the answer, and frees the memory of a large one.</summary>
+    public void End()
+    {
+        Writer.Drop();
+        Writer.Trim();
+    }
 
     /// <summary>Leaves the round to the home if its answer has become too large.</summary>
     public void CheckSize()

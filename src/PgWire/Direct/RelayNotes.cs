@@ -195,13 +195,12 @@ internal static class RelayNotes
         var block = new BlockState(id, startedAt, message.Byte() switch { 0 => null, var mode => mode == 2 })
         {
             LastText = message.CString(),
-            Parts = parts,
         };
         while (!message.IsAtEnd)
         {
             parts.Add(ReadPart(ref message));
         }
 
-        return block;
+        return block with { Parts = [.. parts] };
     }
 }

@@ -3,18 +3,34 @@ using Picodata.Sql;
 
 namespace Picodata.PgWire;
 
-/// <summary>Gives the client's messages of one request to the session that was rented for it.</summary>
-internal sealed class RentedRound(RentedSession session, DirectRequest request, INotificationCourier? courier = null)
+/// <summary>Gives the client's messages of one request after another to a rented session. It lives as long as that session.</summary>
+internal sealed class RentedRound : IDisposable
 {
     /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
     private const int BriefStatements = 8;
 
-    private (ulong Shape, byte[] Messages) described = (0, []);
+    private readonly RentedSession session;
+    private readonly FrameWriter writer;
+    private readonly HeldOutput output;
+    private readonly SessionMessages messages;
+    private readonly Func<ValueTask> runMessages;
+    private DirectRequest? running;
+    private (ulong Shape, byte[] Messages) described;
     private bool hasError;
+
+    private RentedRound(RentedSession session)
+    {
+        writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
+        (this.session, output, runMessages) = (session, new HeldOutput(writer, session), RunMessagesAsync);
+        messages = new SessionMessages(session.Sql, writer, output, DirectRound.Names);
+    }
+
+    public static RentedRound Of(RentedSession session) => (RentedRound)(session.Protocol ??= new RentedRound(session));
 
     /// <param name="rows">Null when the round needs none.</param>
     /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
-    public async ValueTask<DirectReply> RunAsync(IDirectRows? rows, CancellationToken lost)
+    public async ValueTask<DirectReply> RunAsync(
+        DirectRequest request, IDirectRows? rows, INotificationCourier? courier, CancellationToken lost)
     {
         if (request.Messages.Length > SessionLoop.BriefMessage)
         {
@@ -30,7 +46,6 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
             ticket = rows!.Begin();
         }
 
-        using var writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
         var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
         {
             LockTicket = request.LockTicket,
@@ -40,48 +55,61 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
             Settings = request.Settings,
             Taken = request.Taken,
         };
-        RoundOutcome outcome = await session.RunAsync(terms, () => RunMessagesAsync(writer)).ConfigureAwait(false);
-        return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
+        (running, described, hasError, messages.SessionKnows) = (request, (0, []), false, false);
+        output.Begin(request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes);
+        try
         {
-            Reason = outcome.Refusal ?? default,
-            Owner = outcome.Owner,
-            HasError = hasError && outcome.Refusal is null,
-            Drawn = outcome.Drawn,
-            Block = outcome.Block,
-            End = outcome.End,
-            Change = outcome.Change,
-            Shape = described.Shape,
-            Description = described.Messages,
-        };
+            RoundOutcome outcome = await session.RunAsync(terms, runMessages).ConfigureAwait(false);
+            return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
+            {
+                Reason = outcome.Refusal ?? default,
+                Owner = outcome.Owner,
+                HasError = hasError && outcome.Refusal is null,
+                Drawn = outcome.Drawn,
+                Block = outcome.Block,
+                End = outcome.End,
+                Change = outcome.Change,
+                Shape = described.Shape,
+                Description = described.Messages,
+            };
+        }
+        finally
+        {
+            (running, described) = (null, default);
+            output.End();
+        }
     }
 
-    private async ValueTask RunMessagesAsync(FrameWriter writer)
+    public void Dispose() => writer.Dispose();
+
+    private async ValueTask RunMessagesAsync()
     {
-        var output = new HeldOutput(writer, session, request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes);
-        var messages = new SessionMessages(session.Sql, writer, output, DirectRound.Names);
-        int statements = 0;
-        for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
+        DirectRequest request = running!;
+        (bool isParsing, int statements) = (false, 0);
+        try
         {
-            if (hasError || type is (byte)'S' or (byte)'H')
+            for (ReadOnlyMemory<byte> rest = request.Messages; DirectRound.Take(ref rest) is var (type, body);)
             {
-                continue;
-            }
+                if (isParsing = type == (byte)'P')
+                {
+                    session.RequireToldSettings();
+                }
 
-            if (type == (byte)'P')
-            {
-                session.RequireToldSettings();
-            }
+                ValueTask handling = type is (byte)'S' or (byte)'H' ? default : messages.HandleAsync(type, body);
+                bool hasWaited = !handling.IsCompleted;
+                await handling.ConfigureAwait(false);
+                output.CheckSize();
 
-            ValueTask handling = HandleAsync(messages, type, body);
-            bool hasWaited = !handling.IsCompleted;
-            await handling.ConfigureAwait(false);
-            output.CheckSize();
-
-            // The thread that has ended a wait may serve others too.
-            if (type == (byte)'E' && (++statements == BriefStatements || hasWaited) && rest.Span is not [(byte)'S', ..])
-            {
-                await PoolThread.Anew;
+                // The thread that has ended a wait may serve others too.
+                if (type == (byte)'E' && (++statements == BriefStatements || hasWaited) && rest.Span is not [(byte)'S', ..])
+                {
+                    await PoolThread.Anew;
+                }
             }
+        }
+        catch (DbException error) when (!isParsing && MayAnswerWith(error))
+        {
+            Report(error);
         }
 
         if (request.Messages.Span[0] != (byte)'Q')
@@ -93,25 +121,27 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
             }
 
             await session.ReadPortalsAsync().ConfigureAwait(false);
-            await HandleAsync(messages, (byte)'S', default).ConfigureAwait(false);
-            output.CheckSize();
+            try
+            {
+                await messages.HandleAsync((byte)'S', default).ConfigureAwait(false);
+            }
+            catch (DbException error) when (MayAnswerWith(error))
+            {
+                Report(error);
+            }
         }
 
+        output.CheckSize();
         described = request.Describes is { } name ? Describe(name) : described;
     }
 
     /// <summary>After an error in an open round, the client's next messages have to be skipped. Only its own session does that.</summary>
-    private async ValueTask HandleAsync(SessionMessages messages, byte type, ReadOnlyMemory<byte> body)
+    private bool MayAnswerWith(DbException error) => running is { Describes: null, IsOpen: false } && session.MayAnswerWith(error);
+
+    private void Report(DbException error)
     {
-        try
-        {
-            await messages.HandleAsync(type, body).ConfigureAwait(false);
-        }
-        catch (DbException error) when (type != (byte)'P' && request is { Describes: null, IsOpen: false } && session.MayAnswerWith(error))
-        {
-            messages.Report(error);
-            hasError = true;
-        }
+        messages.Report(error);
+        hasError = true;
     }
 
     /// <summary>Refuses the round if its text might mean something else when another session prepares it.</summary>
@@ -119,9 +149,9 @@ internal sealed class RentedRound(RentedSession session, DirectRequest request, 
     {
         DirectText text = session.Sql.TextOf(name)?.Direct ?? throw session.Refuse(HomeReason.Command);
         IPreparedStatement statement = session.Sql.GetStatement(name);
-        using var writer = new FrameWriter { Types = session.Sql.Types };
-        writer.ParameterDescription(statement.ParameterTypes);
-        writer.RowDescription(statement.Columns, []);
-        return (text.Shape, writer.Written.ToArray());
+        using var types = new FrameWriter { Types = session.Sql.Types };
+        types.ParameterDescription(statement.ParameterTypes);
+        types.RowDescription(statement.Columns, []);
+        return (text.Shape, types.Written.ToArray());
     }
 }

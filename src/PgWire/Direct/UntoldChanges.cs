@@ -44,8 +44,9 @@ internal sealed class UntoldChanges
     /// <summary>Notes what an answered round has done.</summary>
     public void Note(DirectRound round, DirectReply reply)
     {
-        foreach (string name in round.Closed)
+        for (int i = 0; i < round.Closed?.Count; i++)
         {
+            string name = round.Closed[i];
             _ = statements.Remove(name, out UntoldStatement own) || closed.Add(name);
             characters -= SizeOf(name, own);
         }

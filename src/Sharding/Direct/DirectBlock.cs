@@ -129,12 +129,12 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
 
     public TransactionMark MarkAfter(int statements) => marks[statements];
 
-    public async ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others)
+    public async ValueTask<long?> CommitAsync(BlockPart[] others)
     {
         bool ends = true;
         try
         {
-            long? number = others.Count > 0
+            long? number = others.Length > 0
                 ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, id, transaction, () => IsAlive, others))
                     .ConfigureAwait(false))?.Number
                 : !transaction.HasWrites ? 0

@@ -71,7 +71,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
         : null;
 
-    public IShardedTransaction Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) =>
+    public IShardedTransaction Coordinate(Transaction local, Guid block, BlockPart[] known) =>
         (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;
 
     public ValueTask<bool> TakeBackElsewhereAsync() => Coordinated?.TakeBackAsync() ?? new(true);
@@ -144,15 +144,26 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// True when the writes from a savepoint on are in this owner's buckets. A row in the wrong place would be lost. A coordinated
     /// statement has opened its views by the rules for prepared parts, so it need not avoid their buckets.
     /// </summary>
-    public bool AdmitsWrites(Transaction transaction, int first) =>
+    public bool AdmitsWrites(Transaction transaction, int first)
+    {
 #if PLANTED_BUGS
-        PlantedBugs.WritesOtherBucket ||
+        if (PlantedBugs.WritesOtherBucket)
+        {
+            return true;
+        }
 #endif
-        transaction.WriteCount == first
-        || Reign.Buckets.BucketsOf(transaction, first).All(write => !view.IsClaimed(write.SpaceId, write.Bucket)
-            && (IsWholeAtHome(write.SpaceId) || (Coordinated is null
-                ? Admits(write.SpaceId, write.Bucket, writes: true)
-                : !atStart.HasLostLocks && IsHere(write.SpaceId, write.Bucket))));
+        for (int position = first; position < transaction.WriteCount; position++)
+        {
+            (uint spaceId, int bucket) = Reign.Buckets.BucketOf(transaction, position);
+            if (view.IsClaimed(spaceId, bucket) || !(IsWholeAtHome(spaceId)
+                || (Coordinated is null ? Admits(spaceId, bucket, writes: true) : !atStart.HasLostLocks && IsHere(spaceId, bucket))))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     public ValueTask<long?> CommitAsync(Transaction transaction)
     {

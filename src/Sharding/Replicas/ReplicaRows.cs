@@ -21,6 +21,8 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
     public string Replicaset => replicaset;
 
+    public bool IsHome => false;
+
     public IDirectTicket Begin() => new Ticket(this, settled);
 
     public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId) => default;

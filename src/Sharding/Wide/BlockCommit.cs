@@ -5,7 +5,7 @@ namespace Picodata.Sharding;
 
 /// <summary>The commit of a direct block or statement that writes at several owners. This owner decides it.</summary>
 /// <param name="isAlive">Asked in the step that writes the decision.</param>
-internal sealed class BlockCommit(OwnerReign reign, Guid id, Transaction own, Func<bool> isAlive, IReadOnlyList<BlockPart> others)
+internal sealed class BlockCommit(OwnerReign reign, Guid id, Transaction own, Func<bool> isAlive, BlockPart[] others)
     : IWideCommit
 {
     public Guid Id => id;

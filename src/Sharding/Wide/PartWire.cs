@@ -92,7 +92,7 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
     }
 
     /// <summary>Has all parts but the decider's prepared. False for each that has not answered.</summary>
-    public Task<bool[]> PrepareAsync(Guid block, IReadOnlyList<BlockPart> parts)
+    public Task<bool[]> PrepareAsync(Guid block, BlockPart[] parts)
     {
         string[] places = AreAllUpgraded() ? [.. parts.Select(part => part.Owner)] : [];
         return Task.WhenAll(parts.Select(part =>

@@ -39,7 +39,7 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     public HashSet<(uint SpaceId, int Bucket)> Of(Transaction transaction, IReadOnlyList<SpreadTable> named) =>
         transaction.WriteCount > MostWrites
             ? [.. transaction.TablesLockedForWrites().Select(spaceId => (spaceId, AnyBucket))]
-            : [.. BucketsOf(transaction, named: named)];
+            : [.. Enumerable.Range(0, transaction.WriteCount).Select(position => BucketOf(transaction, position, named))];
 
     /// <summary>Before the decider hears that a transaction is prepared.</summary>
     /// <param name="buckets">Null for all.</param>
@@ -64,36 +64,19 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         }
     }
 
-    /// <summary>Spaces and buckets of a transaction's writes, from a savepoint on.</summary>
-    public IEnumerable<(uint SpaceId, int Bucket)> BucketsOf(
-        Transaction transaction, int first = 0, IReadOnlyList<SpreadTable>? named = null)
+    /// <summary>The space and the bucket of a transaction's write.</summary>
+    public (uint SpaceId, int Bucket) BucketOf(Transaction transaction, int position, IReadOnlyList<SpreadTable>? named = null)
     {
-        using IndexCursor writes = transaction.OpenWrites(first);
-        while (writes.MoveNext())
-        {
-            KeptWrite write = KeptWrite.ReadAll(writes.Current.ToArray()).First();
+        ReadOnlySpan<byte> row = transaction.WrittenRow(position, out uint spaceId);
 
-            // A whole table may have a distribution key again before the transaction ends.
-            if ((Find(named, write.SpaceId) ?? Learnt(write.SpaceId)) is not { IsWhole: false } table)
-            {
-                yield return (write.SpaceId, AnyBucket);
-                continue;
-            }
-
-            if (!write.Key.IsEmpty)
-            {
-                yield return (write.SpaceId, BucketHash.Of(write.Key.Span, table.KeyInPrimary, table.BucketCount));
-            }
-
-            if (!write.Tuple.IsEmpty)
-            {
-                yield return (write.SpaceId, BucketHash.Of(write.Tuple.Span, table.KeyFields, table.BucketCount));
-            }
-        }
+        // A whole table may have a distribution key again before the transaction ends.
+        return ((named is null ? null : Find(named, spaceId)) ?? Learnt(spaceId)) is { IsWhole: false } table
+            ? (spaceId, BucketHash.Of(row, table.KeyFields, table.BucketCount))
+            : (spaceId, AnyBucket);
     }
 
-    private static SpreadTable? Find(IReadOnlyList<SpreadTable>? named, uint spaceId) =>
-        named?.FirstOrDefault(table => table.SpaceId == spaceId);
+    private static SpreadTable? Find(IReadOnlyList<SpreadTable> named, uint spaceId) =>
+        named.FirstOrDefault(table => table.SpaceId == spaceId);
 
     private SpreadTable? Learnt(uint spaceId) =>
         tables.TryGet(spaceId, out SpreadTable? table)
@@ -148,19 +131,7 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         public bool HasLostLocks => Open.Values.Any(entry => entry.WritesAnywhere);
 
         /// <summary>Completes when those that write there have ended; null when there is none.</summary>
-        public Task? EndOfThoseIn(ReadScope scope)
-        {
-            Task? all = null;
-            foreach ((_, Entry entry) in Open)
-            {
-                if (entry.Touches(scope))
-                {
-                    all = all is null ? entry.Ended.Task : Task.WhenAll(all, entry.Ended.Task);
-                }
-            }
-
-            return all;
-        }
+        public Task? EndOfThoseIn(ReadScope scope) => Open.IsEmpty ? null : EndOfOpenIn(scope);
 
         /// <summary>True when one that writes there has been prepared since.</summary>
         public bool IsOutdatedIn(ReadScope scope)
@@ -172,6 +143,20 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
             }
 
             return later is not null;
+        }
+
+        private Task? EndOfOpenIn(ReadScope scope)
+        {
+            Task? all = null;
+            foreach ((_, Entry entry) in Open)
+            {
+                if (entry.Touches(scope))
+                {
+                    all = all is null ? entry.Ended.Task : Task.WhenAll(all, entry.Ended.Task);
+                }
+            }
+
+            return all;
         }
     }
 }

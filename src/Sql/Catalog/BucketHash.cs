@@ -10,13 +10,25 @@ public sealed class BucketHash
 {
     private const uint Seed = 13;
 
+    /// <summary>A thread keeps a buffer of so many bytes for its next key.</summary>
+    private const int KeptBytes = 1024;
+
+    [ThreadStatic]
+    private static BucketHash? spare;
+
     private readonly MsgPackWriter bytes = new(64);
 
     /// <summary>The bucket of a row, or of a key of the same fields.</summary>
     /// <param name="tuple">A MessagePack array.</param>
     /// <param name="fields">Places of the distribution key's values in it.</param>
     /// <param name="bucketCount">Buckets of the tier.</param>
-    public static int Of(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount) => new BucketHash().BucketOf(tuple, fields, bucketCount);
+    public static int Of(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount)
+    {
+        BucketHash hash = spare ?? new();
+        int bucket = hash.BucketOf(tuple, fields, bucketCount);
+        spare = hash.bytes.Length <= KeptBytes ? hash : null;
+        return bucket;
+    }
 
     /// <summary>As <see cref="Of"/>, for many rows without a new buffer. Forgets the values added so far.</summary>
     public int BucketOf(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount)

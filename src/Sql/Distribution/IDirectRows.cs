@@ -12,7 +12,7 @@ public interface IDirectRows
     string Replicaset { get; }
 
     /// <summary>True at the home's primary.</summary>
-    bool IsHome => false;
+    bool IsHome { get; }
 
     /// <summary>What a statement may do from now on. To be taken before it is planned.</summary>
     IDirectTicket Begin();
@@ -63,7 +63,7 @@ public interface IDirectBlock : IDisposable
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
     /// <param name="others">Its parts that have written at other replicasets. They are committed with this one, or stay as they were.</param>
-    ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others);
+    ValueTask<long?> CommitAsync(BlockPart[] others);
 
     /// <summary>It is rolled back at the end of the step.</summary>
     void GiveUp();
@@ -102,7 +102,7 @@ public interface IDirectTicket
     /// </summary>
     /// <param name="block">Names the parts at other owners. It is new for a statement that is a transaction by itself.</param>
     /// <param name="known">The block's parts as its client knows them.</param>
-    IShardedTransaction? Coordinate(Transaction local, Guid block, IReadOnlyList<BlockPart> known) => null;
+    IShardedTransaction? Coordinate(Transaction local, Guid block, BlockPart[] known) => null;
 
     /// <summary>Undoes the statement at the other replicasets, and frees its locks there. False when a part has not confirmed it.</summary>
     ValueTask<bool> TakeBackElsewhereAsync() => new(true);

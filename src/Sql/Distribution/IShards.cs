@@ -11,7 +11,7 @@ public interface IShards : ISpreadAccess
     bool HasSpread { get; }
 
     /// <summary>The name of the home replicaset.</summary>
-    string Home => "";
+    string Home { get; }
 
     /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
     bool SpreadsTier(string tier) => false;
@@ -59,7 +59,7 @@ public interface IShards : ISpreadAccess
 
     /// <summary>Takes the home's own part of a direct block. 40001 when it is lost.</summary>
     /// <param name="statements">Those that its client knows of.</param>
-    IOwnPart AdoptOwn(Guid block, int statements) => throw new NotSupportedException("no direct statements run here");
+    IOwnPart AdoptOwn(Guid block, int statements);
 
     /// <summary>The home's transactions that have these tickets, each by its part at the home.</summary>
     IEnumerable<Transaction> HoldersOf(IEnumerable<long> tickets) => [];

@@ -335,7 +335,7 @@ internal sealed class SessionTransaction(
 
     /// <param name="parts">As <see cref="Savepoint.Parts"/>.</param>
     /// <param name="mark">Its position in an adopted transaction; null for the present one.</param>
-    public void SetSavepoint(string name, IReadOnlyList<BlockPart> parts, TransactionMark? mark = null)
+    public void SetSavepoint(string name, BlockPart[] parts, TransactionMark? mark = null)
     {
         RunningStatement.CheckHeap();
         mark ??= (IsDirect ? Storage : Ensure())?.Mark();
@@ -567,7 +567,7 @@ internal sealed class SessionTransaction(
     }
 
     /// <inheritdoc cref="RoundTransaction.RollbackTo"/>
-    private void RollbackRound(IReadOnlyList<BlockPart>? savepoint)
+    private void RollbackRound(BlockPart[]? savepoint)
     {
         RollbackStatement();
         (Storage, Elsewhere) = (null, null);

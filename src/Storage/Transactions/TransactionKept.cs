@@ -42,8 +42,16 @@ public sealed unsafe partial class Transaction
     /// The writes in their order, each a <see cref="KeptWrite"/>. Nothing is written meanwhile. 0A000 when it comes to one of a system table, or
     /// of a table whose rows are not logged.
     /// </summary>
-    /// <param name="first">A <see cref="Savepoint"/>: the writes before it are left out.</param>
-    public IndexCursor OpenWrites(int first = 0) => new JournalCursor(this, first);
+    public IndexCursor OpenWrites() => new JournalCursor(this);
+
+    /// <summary>The row of a write. That of a deletion has only its key's fields. 0A000 as for <see cref="OpenWrites"/>.</summary>
+    /// <param name="position">Less than <see cref="WriteCount"/>.</param>
+    public ReadOnlySpan<byte> WrittenRow(int position, out uint spaceId)
+    {
+        JournalEntry entry = journal[position];
+        spaceId = LoggedSpaceOf(entry).Def.Id;
+        return RowArena.Span(entry.Row);
+    }
 
     /// <summary>Appends the table locks, each as <c>[space, modes]</c>, for <see cref="TakeLocks"/>.</summary>
     public void WriteTableLocks(MsgPackWriter target)
@@ -175,10 +183,23 @@ public sealed unsafe partial class Transaction
         }
     }
 
-    private sealed class JournalCursor(Transaction owner, int first) : IndexCursor
+    private Space LoggedSpaceOf(JournalEntry entry)
+    {
+        Space space = overlays![entry.SpaceId].Space;
+        if (!IsOfUsers(space) || space.Def.IsLocal || space.Def.IsTemporary)
+        {
+            string kind = IsOfUsers(space) ? "unlogged" : "system";
+            throw new DbException(
+                SqlStates.FeatureNotSupported, $"cannot PREPARE a transaction that has written to {kind} table \"{space.Def.Name}\"");
+        }
+
+        return space;
+    }
+
+    private sealed class JournalCursor(Transaction owner) : IndexCursor
     {
         private readonly MsgPackWriter current = new(), key = new(32);
-        private int next = first;
+        private int next;
 
         public override ReadOnlySpan<byte> Current => current.WrittenSpan;
 
@@ -191,7 +212,7 @@ public sealed unsafe partial class Transaction
             }
 
             JournalEntry entry = journal[next++];
-            Space space = SpaceOf(entry);
+            Space space = owner.LoggedSpaceOf(entry);
             key.Clear();
             if (entry.Kind == JournalKind.Delete || Replaces(space, entry))
             {
@@ -211,18 +232,6 @@ public sealed unsafe partial class Transaction
             current.WriteBinary(key.WrittenSpan);
             current.WriteBinary(entry.Kind == JournalKind.Put ? RowArena.Span(entry.Row) : default);
             return true;
-        }
-
-        private Space SpaceOf(JournalEntry entry)
-        {
-            Space space = owner.overlays![entry.SpaceId].Space;
-            if (!IsOfUsers(space) || space.Def.IsLocal || space.Def.IsTemporary)
-            {
-                string kind = IsOfUsers(space) ? "unlogged" : "system";
-                throw new DbException(SqlStates.FeatureNotSupported, $"cannot PREPARE a transaction that has written to {kind} table \"{space.Def.Name}\"");
-            }
-
-            return space;
         }
 
         /// <summary>There was a row with the key of this one. The committed one is locked, so it is what it was then.</summary>

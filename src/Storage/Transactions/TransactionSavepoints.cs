@@ -28,12 +28,18 @@ public sealed partial class Transaction
     {
         lock (engine.Gate)
         {
+            int[] modes = new int[HeldTables.Count];
+            for (int i = 0; i < modes.Length; i++)
+            {
+                modes[i] = HeldTables[i].Modes;
+            }
+
             return new TransactionMark
             {
                 Writes = journal.Count,
                 Deletions = deletions?.Count ?? 0,
                 RowLocks = HeldRows.Count,
-                TableModes = [.. HeldTables.Select(held => held.Modes)],
+                TableModes = modes,
             };
         }
     }

@@ -140,7 +140,7 @@ internal sealed class OwnerSessions(Database database, Func<IDirectRows?> direct
     }
 
     /// <summary>False: the block is as it was, or lost. 40003 when the end of the commit is not known.</summary>
-    public Task<bool> TryCommitAsync(Guid id, int statements, IReadOnlyList<BlockPart> others) => InSessionAsync(async rows =>
+    public Task<bool> TryCommitAsync(Guid id, int statements, BlockPart[] others) => InSessionAsync(async rows =>
     {
         using IDirectBlock? block = rows.Enter(id, statements, default);
         return block is not null && await block.CommitAsync(others) is { } number && await WaitDurableAsync(number);

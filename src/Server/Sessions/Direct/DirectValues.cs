@@ -111,7 +111,7 @@ internal static class DirectValues
     private static BlockPart[] ReadParts(ref MsgPackReader reader) =>
         ReadList(ref reader, static (ref from) => new BlockPart(from.ReadString(), (int)from.ReadInt64(), from.ReadBoolean()));
 
-    private static void WriteParts(this MsgPackWriter writer, IReadOnlyList<BlockPart> parts) =>
+    private static void WriteParts(this MsgPackWriter writer, BlockPart[] parts) =>
         writer.WriteList(parts, static (to, part) =>
         {
             to.WriteString(part.Owner);

@@ -18,7 +18,7 @@ internal sealed class CoordinatedStatement
     private readonly ShardedTransaction rows;
 
     /// <param name="known">The block's parts as its client knows them.</param>
-    public CoordinatedStatement(DirectRows owner, DirectTicket ticket, Transaction local, Guid block, IReadOnlyList<BlockPart> known)
+    public CoordinatedStatement(DirectRows owner, DirectTicket ticket, Transaction local, Guid block, BlockPart[] known)
     {
         (this.ticket, reign, parts) = (ticket, owner.Reign, new JoinedParts(block, known, owner.Others.IsHome));
         others = owner.Others;

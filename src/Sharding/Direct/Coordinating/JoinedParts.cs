@@ -12,7 +12,7 @@ namespace Picodata.Sharding;
 ///    would otherwise find it lost. So is a part at the home, where the repeated statement would meet its own locks.
 /// </summary>
 /// <param name="known">The block's parts as its client knows them.</param>
-internal sealed class JoinedParts(Guid block, IReadOnlyList<BlockPart> known, Predicate<string> isHome)
+internal sealed class JoinedParts(Guid block, BlockPart[] known, Predicate<string> isHome)
 {
     private readonly List<(Place Place, int Statements)> joined = [];
 

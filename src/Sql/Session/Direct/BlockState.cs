@@ -16,35 +16,48 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     public BlockSnapshot? Snapshot { get; init; }
 
     /// <summary>What it has set, oldest first.</summary>
-    public IReadOnlyList<BlockSetting> Settings { get; init; } = [];
+    public BlockSetting[] Settings { get; init; } = [];
 
     /// <summary>One for each replicaset that has kept a round, oldest first.</summary>
-    public IReadOnlyList<BlockPart> Parts { get; init; } = [];
+    public BlockPart[] Parts { get; init; } = [];
 
     /// <summary>Oldest first.</summary>
-    public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
+    public BlockSavepoint[] Savepoints { get; init; } = [];
 
     /// <summary>Those that its client could still use.</summary>
-    public IReadOnlyList<CarriedPortal> Portals { get; init; } = [];
+    public CarriedPortal[] Portals { get; init; } = [];
 
     /// <summary>Those that its commit is going to send, oldest first.</summary>
-    public IReadOnlyList<Notification> Notifications { get; init; } = [];
+    public Notification[] Notifications { get; init; } = [];
 
     /// <summary>True after an error, until it is rolled back to a savepoint.</summary>
     public bool IsFailed { get; init; }
 
     /// <summary>True when names may mean other objects in it than outside. The role decides which schemas of the path count.</summary>
-    public bool HasOwnPath =>
-        Settings.Count > 0 && Settings.Any(setting => setting.Name == SessionPath.Setting || SessionIdentity.Keeps(setting.Name));
+    public bool HasOwnPath => Array.Exists(Settings, setting => setting.Name == SessionPath.Setting || SessionIdentity.Keeps(setting.Name));
 
     /// <summary>True when its commit changes the settings of the session.</summary>
-    public bool ChangesSession => Settings.Count > 0 && Settings.Any(setting => !setting.IsLocal);
+    public bool ChangesSession => Array.Exists(Settings, setting => !setting.IsLocal);
 
     /// <summary>For pg_stat_activity. Only the hand-over has it.</summary>
     public string LastText { get; init; } = "";
 
     /// <summary>The <see cref="BlockPart.Statements"/> of a replicaset; 0 when it has no part.</summary>
     public int StatementsAt(string replicaset) => StatementsIn(Parts, replicaset);
+
+    /// <summary>True when it has all statements of an earlier state, so that no owner has anything to undo.</summary>
+    public bool Continues(BlockState earlier)
+    {
+        foreach (BlockPart part in earlier.Parts)
+        {
+            if (StatementsAt(part.Owner) < part.Statements)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>The block for a request to another instance. Only the client's instance fetches the rows of portals.</summary>
     public BlockState WithoutRows() => this with { Portals = [.. Portals.Select(portal => portal with { Rows = default })] };
@@ -59,13 +72,13 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
         ],
     };
 
-    internal static int StatementsIn(IReadOnlyList<BlockPart> parts, string replicaset) =>
+    internal static int StatementsIn(BlockPart[] parts, string replicaset) =>
         IndexOf(parts, replicaset) is >= 0 and var at ? parts[at].Statements : 0;
 
     /// <summary>Replaces or appends parts.</summary>
     internal BlockState With(ReadOnlySpan<BlockPart> kept)
     {
-        List<BlockPart> parts = [.. Parts];
+        BlockPart[] parts = [.. Parts];
         foreach (BlockPart part in kept)
         {
             if (IndexOf(parts, part.Owner) is >= 0 and var at)
@@ -74,16 +87,16 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
             }
             else
             {
-                parts.Add(part);
+                parts = [.. parts, part];
             }
         }
 
         return this with { Parts = parts };
     }
 
-    private static int IndexOf(IReadOnlyList<BlockPart> parts, string replicaset)
+    private static int IndexOf(BlockPart[] parts, string replicaset)
     {
-        int at = parts.Count - 1;
+        int at = parts.Length - 1;
         while (at >= 0 && parts[at].Owner != replicaset)
         {
             at--;
@@ -101,4 +114,4 @@ public sealed record BlockSnapshot(string Keeper, long Cut);
 /// <param name="Settings">The number of the block's settings before it.</param>
 /// <param name="Parts">As they were then.</param>
 /// <param name="Notifications">The number of the block's notifications before it.</param>
-public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<BlockPart> Parts, int Notifications = 0);
+public sealed record BlockSavepoint(string Name, int Settings, BlockPart[] Parts, int Notifications = 0);

@@ -16,7 +16,7 @@ internal sealed class BlockTakeover(
         try
         {
             transaction.OpenBlock(block);
-            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Length, 1));
 
             // The home's own part becomes the session's transaction, so it comes first.
             string? home = engine.Options.Shards?.Home;

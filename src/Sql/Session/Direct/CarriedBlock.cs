@@ -24,21 +24,21 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     /// </param>
     public void Replay(BlockState? block, Func<BlockSavepoint?, TransactionMark?>? beginStage = null)
     {
-        for (int stage = 0, repeated = 0, sent = 0; stage <= block?.Savepoints.Count; stage++)
+        for (int stage = 0, repeated = 0, sent = 0; stage <= block?.Savepoints.Length; stage++)
         {
-            BlockSavepoint? savepoint = stage < block.Savepoints.Count ? block.Savepoints[stage] : null;
+            BlockSavepoint? savepoint = stage < block.Savepoints.Length ? block.Savepoints[stage] : null;
             TransactionMark? mark = beginStage?.Invoke(savepoint);
-            for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
+            for (; repeated < (savepoint?.Settings ?? block.Settings.Length); repeated++)
             {
                 settings.Repeat(block.Settings[repeated]);
             }
 
-            for (; sent < (savepoint?.Notifications ?? block.Notifications.Count); sent++)
+            for (; sent < (savepoint?.Notifications ?? block.Notifications.Length); sent++)
             {
                 transaction.Channels.Notify(block.Notifications[sent]);
             }
 
-            for (int i = 0; i < block.Portals.Count; i++)
+            for (int i = 0; i < block.Portals.Length; i++)
             {
                 if (block.Portals[i].Savepoints == stage)
                 {
@@ -69,18 +69,18 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
             block = block with { Isolation = modes.IsolationName, IsReadOnly = modes.IsReadOnly };
         }
 
-        if (portals.HasUnfinished || block.Portals.Count > 0)
+        if (portals.HasUnfinished || block.Portals.Length > 0)
         {
             if (portals.TryDescribe() is not { } open)
             {
                 return null;
             }
 
-            block = block with { Portals = open };
+            block = block with { Portals = [.. open] };
         }
 
-        if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Count
-            && transaction.IsFailed == block.IsFailed && transaction.Channels.Mark + block.Notifications.Count == 0)
+        if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Length
+            && transaction.IsFailed == block.IsFailed && transaction.Channels.Mark + block.Notifications.Length == 0)
         {
             return block;
         }
@@ -105,8 +105,8 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
         return changed.Count <= MostSettings && changed.TrueForAll(MayTravel) && carried.Count <= MostSavepoints
             ? block with
             {
-                Settings = changed,
-                Savepoints = carried,
+                Settings = [.. changed],
+                Savepoints = [.. carried],
                 Notifications = transaction.Channels.Sent,
                 IsFailed = transaction.IsFailed,
             }

@@ -92,12 +92,12 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
         }
     }
 
-    /// <summary>Its hash leaves the text out, because comparing a long one costs less than hashing it.</summary>
+    /// <summary>Its hash leaves most of the texts out, because comparing them costs less than hashing them.</summary>
     private readonly record struct Key(string Name, DirectText Text)
     {
         public bool Equals(Key other) => Name == other.Name && Text.Shape == other.Text.Shape && Text.Sql == other.Text.Sql
             && Text.ParameterOids.AsSpan().SequenceEqual(other.Text.ParameterOids);
 
-        public override int GetHashCode() => HashCode.Combine(Name, Text.Shape, Text.Sql.Length);
+        public override int GetHashCode() => (int)Text.Shape ^ Text.Sql.Length ^ (Name is [.., var last] ? last << 16 : 0);
     }
 }

@@ -112,7 +112,7 @@ public sealed class DirectSessions
 
             same.Push(session);
             (idleCount, idleBytes) = (idleCount + 1, idleBytes + session.KeptBytes);
-            Leave();
+            NoteLeft();
         }
     }
 
@@ -123,7 +123,7 @@ public sealed class DirectSessions
         lock (gate)
         {
             (isClosing, rented) = (true, rented + 1);
-            Leave();
+            NoteLeft();
         }
 
         await closed.Task.ConfigureAwait(false);
@@ -157,9 +157,12 @@ public sealed class DirectSessions
         }
         finally
         {
-            if (made is null)
+            lock (gate)
             {
-                Leave();
+                if (made is null)
+                {
+                    NoteLeft();
+                }
             }
         }
     }
@@ -186,14 +189,12 @@ public sealed class DirectSessions
         }
     }
 
-    private void Leave()
+    /// <summary>Under the lock.</summary>
+    private void NoteLeft()
     {
-        lock (gate)
+        if (--rented == 0 && isClosing)
         {
-            if (--rented == 0 && isClosing)
-            {
-                closed.TrySetResult();
-            }
+            closed.TrySetResult();
         }
     }
 

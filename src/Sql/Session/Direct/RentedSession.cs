@@ -39,6 +39,9 @@ public sealed class RentedSession
 
     public KeyFinder Keys { get; }
 
+    /// <summary>What its callers keep for it from one round to the next. It is disposed of with the session.</summary>
+    public IDisposable? Protocol { get; set; }
+
     /// <inheritdoc cref="ClientStatements.Bytes"/>
     internal long KeptBytes => statements.Bytes;
 
@@ -60,7 +63,7 @@ public sealed class RentedSession
             core.Carried!.Begin(terms.Settings);
             core.Sequences.NoteDraws(terms.Taken, []);
             admission.Begin(terms, watch, core.Transaction, core.Login.UserId);
-            for (int i = 0; i < terms.Prepared.Count; i++)
+            for (int i = 0; i < terms.Prepared.Length; i++)
             {
                 await statements.AddAsync(terms.Prepared[i].Name, terms.Prepared[i].Text).ConfigureAwait(false);
             }
@@ -89,10 +92,18 @@ public sealed class RentedSession
         finally
         {
             watch.End();
-            await EndAsync(isAnswered: outcome.Refusal is null).ConfigureAwait(false);
+            try
+            {
+                // Closing a running portal throws if what it has read was rolled back meanwhile.
+                LeaveTransaction();
+            }
+            finally
+            {
+                await round.EndAsync(isAnswered: outcome.Refusal is null).ConfigureAwait(false);
+            }
         }
 
-        return outcome with { Drawn = [.. admission.Draws.Drawn] };
+        return admission.Draws.Drawn.Count == 0 ? outcome : outcome with { Drawn = [.. admission.Draws.Drawn] };
     }
 
     /// <summary>Call this before the round's Sync. It computes the rows that the client has yet to fetch in a block.</summary>
@@ -112,7 +123,7 @@ public sealed class RentedSession
     /// A <see cref="DbException"/> is its end, which the client has to be told.
     /// </summary>
     /// <param name="others">Its parts that have written at other replicasets.</param>
-    public async ValueTask<bool> CommitAsync(IDirectBlock block, IReadOnlyList<BlockPart> others)
+    public async ValueTask<bool> CommitAsync(IDirectBlock block, BlockPart[] others)
     {
         if (await block.CommitAsync(others).ConfigureAwait(false) is not { } lsn)
         {
@@ -122,7 +133,7 @@ public sealed class RentedSession
         // Everything that the block has read was durable before it was shown.
         await (lsn == 0 ? default : core.Engine.Database.WaitDurableBrieflyAsync(lsn)).ConfigureAwait(false);
         core.Counts.Count(SqlEvent.DirectBlock);
-        core.Counts.Count(SqlEvent.WideBlock, Math.Min(others.Count, 1));
+        core.Counts.Count(SqlEvent.WideBlock, Math.Min(others.Length, 1));
         return true;
     }
 
@@ -165,6 +176,7 @@ public sealed class RentedSession
     /// <summary>Closes a session that was given back.</summary>
     internal void Close()
     {
+        Protocol?.Dispose();
         statements.Clear();
         core.Work.Dispose();
         core.Settings.End();
@@ -242,19 +254,6 @@ public sealed class RentedSession
 
         core.Counts.Count(SqlEvent.DirectRun, core.Clock.CountHeld(hasFailed: false));
         return true;
-    }
-
-    private async ValueTask EndAsync(bool isAnswered)
-    {
-        try
-        {
-            // Closing a running portal throws if what it has read was rolled back meanwhile.
-            LeaveTransaction();
-        }
-        finally
-        {
-            await round.EndAsync(isAnswered).ConfigureAwait(false);
-        }
     }
 
     /// <summary>The rows belong to the <see cref="RoundTransaction"/>, so this undoes only the session's state.</summary>

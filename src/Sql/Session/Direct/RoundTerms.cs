@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 /// <param name="Drawn">The value that the client's instance has drawn for a key.</param>
 /// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
 public sealed record RoundTerms(
-    IDirectTicket? Ticket, IReadOnlyList<(string Name, DirectText Text)> Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
+    IDirectTicket? Ticket, (string Name, DirectText Text)[] Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
     CancellationToken Lost = default)
 {
     /// <summary>For the time between rounds.</summary>
@@ -28,7 +28,7 @@ public sealed record RoundTerms(
     public byte[]? Settings { get; init; }
 
     /// <summary>The client's <see cref="DirectDraws.Taken"/>, for a round that seems to ask for such a value. Else empty.</summary>
-    public IReadOnlyList<(uint SequenceOid, long Value)> Taken { get; init; } = [];
+    public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
 }
 
 /// <summary>What a round has left.</summary>

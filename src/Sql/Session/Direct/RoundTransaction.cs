@@ -96,7 +96,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         refusal.Require(!undoesEarlierRounds, HomeReason.Command);
         if (Block is not null)
         {
-            Block = sent.Length + Block.Notifications.Count == 0 ? Block : Block with { Notifications = sent };
+            Block = sent.Length + Block.Notifications.Length == 0 ? Block : Block with { Notifications = sent };
         }
         else
         {
@@ -113,7 +113,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
     /// <summary>Gives up the round's own rows, and what earlier rounds have done since a savepoint.</summary>
     /// <param name="savepoint">The block's parts at that time. Null gives up the whole transaction, with its snapshot.</param>
-    public void RollbackTo(IReadOnlyList<BlockPart>? savepoint)
+    public void RollbackTo(BlockPart[]? savepoint)
     {
         if (commits)
         {
@@ -124,7 +124,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         _ = taken is not null && savepoint is not null ? refusal.Refuse(HomeReason.Error) : null;
         isGivenUp = HasRows;
         BlockSnapshot? snapshot = savepoint is null ? null : Block?.Snapshot;
-        IReadOnlyList<BlockPart> parts = savepoint is [] && snapshot is not null ? [new(snapshot.Keeper, 1, false)] : savepoint ?? [];
+        BlockPart[] parts = savepoint is [] && snapshot is not null ? [new(snapshot.Keeper, 1, false)] : savepoint ?? [];
         if (Block is not null && !Block.Parts.SequenceEqual(parts))
         {
             (Block, undoesEarlierRounds) = (Block with { Parts = parts, Snapshot = snapshot }, true);
@@ -188,12 +188,11 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
     /// <summary>Takes back what was not kept, and frees the block's part for its next step.</summary>
     /// <param name="isAnswered">False when the client hears nothing of the round.</param>
-    public async ValueTask EndAsync(bool isAnswered)
+    public ValueTask EndAsync(bool isAnswered)
     {
         if (!isKept)
         {
-            await TakeBackAsync().ConfigureAwait(false);
-            return;
+            return storage is null && part is null ? default : GiveUpAsync();
         }
 
         if (!isAnswered)
@@ -202,6 +201,9 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         }
 
         part!.Dispose();
+        return default;
+
+        async ValueTask GiveUpAsync() => await TakeBackAsync().ConfigureAwait(false);
     }
 
     /// <summary>Forgets the round and the block.</summary>

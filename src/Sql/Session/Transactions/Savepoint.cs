@@ -14,5 +14,5 @@ internal sealed record Savepoint(string Name, long Stamp, TransactionMark? Stora
     public int Channels { get; init; }
 
     /// <summary>In a rented session: what earlier rounds of the block had done.</summary>
-    public IReadOnlyList<BlockPart> Parts { get; init; } = [];
+    public BlockPart[] Parts { get; init; } = [];
 }

@@ -10,6 +10,8 @@ internal sealed class HomeShards(Database database) : IShards
 {
     public bool HasSpread { get; private set; }
 
+    public string Home => "home";
+
     /// <summary>Calls that reached rows.</summary>
     public int Calls { get; private set; }
 
@@ -39,6 +41,8 @@ internal sealed class HomeShards(Database database) : IShards
     public bool TryPlace(Transaction home, SpreadTable table) => throw new NotSupportedException("there is one tier");
 
     public ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
+
+    public IOwnPart AdoptOwn(Guid block, int statements) => throw new NotSupportedException("no direct statements run here");
 
     /// <summary>Any name will do, because no row moves.</summary>
     public void CheckPlace(string replicaset)

@@ -10,6 +10,8 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
 
     public string Replicaset => "owner1";
 
+    public bool IsHome => false;
+
     public long? Version => 1;
 
     public bool Holds { get; init; } = true;

@@ -119,7 +119,7 @@ public sealed class RentedRoundTests : IAsyncLifetime
         try
         {
             var request = new DirectRequest(Profile, new Frames().Query(sql).ToArray(), null) { MayCommit = true, MayTravel = mayTravel };
-            return await new RentedRound(session, request).RunAsync(ticket, default);
+            return await RentedRound.Of(session).RunAsync(request, ticket, null, default);
         }
         finally
         {
