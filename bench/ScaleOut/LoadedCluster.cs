@@ -37,13 +37,13 @@ internal sealed class LoadedCluster : IAsyncDisposable
         }
     }
 
-    /// <param name="isRouted">Clients connect to the owner of their rows. Otherwise each owner's clients use all instances equally.</param>
-    public IEnumerable<Task<Terminal>> Connect(bool isRouted) => keys.SelectMany((own, owner) => own.Select((key, number) =>
-        Terminal.ConnectAsync(Instances[isRouted ? owner : number % Instances.Length], key, keys.SelectMany(all => all))));
+    /// <param name="isRouted">Clients connect to the owner of their rows. Otherwise each one uses all instances in turn.</param>
+    public IEnumerable<Task<Terminal>> Connect(bool isRouted) => keys.SelectMany((own, owner) => own.Select(key =>
+        Terminal.ConnectAsync(isRouted ? [Instances[owner]] : Instances, key, keys.SelectMany(all => all))));
 
     /// <summary>Connects the clients of one replicaset's rows to one instance. They use no other rows.</summary>
     public IEnumerable<Task<Terminal>> ConnectWithin(int owner, int instance) =>
-        keys[owner].Select(key => Terminal.ConnectAsync(Instances[instance], key, keys[owner]));
+        keys[owner].Select(key => Terminal.ConnectAsync([Instances[instance]], key, keys[owner]));
 
     /// <summary>Throws when rows violate a condition of the workload.</summary>
     public async Task CheckAsync(Workload workload)

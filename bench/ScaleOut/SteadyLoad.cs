@@ -1,3 +1,4 @@
+using Picodata.ClusterUnit.Scale;
 using Picodata.EndToEnd;
 
 namespace Picodata.Bench;
@@ -49,6 +50,7 @@ internal sealed class SteadyLoad(Workload workload, InstanceProcess[] instances,
     private async Task RepeatAsync(int seconds)
     {
         using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        await Task.WhenAll(clients.Select(client => Task.Run(() => client.RepeatAsync(workload, stop.Token))));
+        var pace = new EvenPace(clients.Length);
+        await Task.WhenAll(clients.Select(client => Task.Run(() => client.RepeatAsync(workload, pace, stop.Token))));
     }
 }

@@ -1,11 +1,17 @@
 using Npgsql;
+using Picodata.ClusterUnit.Scale;
 using Picodata.EndToEnd;
 
 namespace Picodata.Bench;
 
-/// <summary>One client's connection. It prepares its statements, and waits for each answer as an application does.</summary>
-internal sealed class Terminal(NpgsqlConnection connection, int key, int[] otherKeys) : IAsyncDisposable
+/// <summary>
+/// One client. It prepares its statements, and waits for each answer as an application does. With several connections it uses the next
+/// one for each transaction, as a pool would.
+/// </summary>
+internal sealed class Terminal(NpgsqlConnection[] connections, int key, int[] otherKeys) : IAsyncDisposable
 {
+    private long begun;
+
     /// <summary>The client's warehouse or tenant.</summary>
     public int Key => key;
 
@@ -16,23 +22,26 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>Transactions that have ended as the workload intended.</summary>
     public long Transactions { get; private set; }
 
-    /// <summary>The transactions that it has begun since it connected.</summary>
-    public long Begun { get; private set; }
+    /// <summary>The transactions that it has begun on each of its connections.</summary>
+    public long Begun => begun / connections.Length;
 
     /// <summary>Transactions that were lost to a deadlock or a serialization failure.</summary>
     public long Conflicts { get; private set; }
 
-    public static async Task<Terminal> ConnectAsync(InstanceProcess instance, int key, IEnumerable<int> allKeys)
+    private NpgsqlConnection Connection => connections[(key + begun) % connections.Length];
+
+    public static async Task<Terminal> ConnectAsync(InstanceProcess[] instances, int key, IEnumerable<int> allKeys)
     {
-        var connection = new NpgsqlConnection($"{instance.ConnectionString};Max Auto Prepare=100;Auto Prepare Min Usages=2");
-        await connection.OpenAsync();
-        return new Terminal(connection, key, [.. allKeys.Where(other => other != key)]);
+        NpgsqlConnection[] connections = Array.ConvertAll(
+            instances, instance => new NpgsqlConnection($"{instance.ConnectionString};Max Auto Prepare=100;Auto Prepare Min Usages=2"));
+        await Task.WhenAll(connections.Select(connection => connection.OpenAsync()));
+        return new Terminal(connections, key, [.. allKeys.Where(other => other != key)]);
     }
 
     /// <summary>Another client's key with the given probability; otherwise the own one.</summary>
     public int RemoteKey(int percent) => Random.Next(100) < percent ? otherKeys[Random.Next(otherKeys.Length)] : key;
 
-    public async Task RepeatAsync(Workload workload, CancellationToken stop)
+    public async Task RepeatAsync(Workload workload, EvenPace pace, CancellationToken stop)
     {
         (RoundTrips, Transactions, Conflicts) = (0, 0, 0);
         while (!stop.IsCancellationRequested)
@@ -40,7 +49,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
             try
             {
                 await RunAsync(workload);
-                Transactions++;
+                await pace.NoteAsync(++Transactions).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (PostgresException conflict) when (conflict.SqlState is "40001" or "40P01")
             {
@@ -53,14 +62,14 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>Runs one transaction.</summary>
     public Task RunAsync(Workload workload)
     {
-        Begun++;
+        begun++;
         return workload.Run(this);
     }
 
     /// <summary>Returns the first column of each row.</summary>
     public async Task<List<object>> QueryAsync(string sql, params object[] parameters)
     {
-        await using var command = new NpgsqlCommand(sql, connection);
+        await using var command = new NpgsqlCommand(sql, Connection);
         command.Parameters.AddRange(Array.ConvertAll(parameters, value => new NpgsqlParameter { Value = value }));
         RoundTrips++;
         await using NpgsqlDataReader reader = await command.ExecuteReaderAsync();
@@ -76,7 +85,7 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
     /// <summary>Sends statements with the same parameters in one round trip. They are one transaction.</summary>
     public async Task BatchAsync(string[] statements, params object[] parameters)
     {
-        await using var batch = new NpgsqlBatch(connection);
+        await using var batch = new NpgsqlBatch(Connection);
         foreach (string sql in statements)
         {
             var command = new NpgsqlBatchCommand(sql);
@@ -93,5 +102,5 @@ internal sealed class Terminal(NpgsqlConnection connection, int key, int[] other
         ? Convert.ToInt32(only)
         : throw new InvalidDataException($"expected one row for ({string.Join(", ", parameters)}) from: {sql}");
 
-    public ValueTask DisposeAsync() => connection.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Task.WhenAll(connections.Select(connection => connection.DisposeAsync().AsTask()));
 }

@@ -60,7 +60,7 @@ internal sealed class TpccClients : IAsyncDisposable
     /// <summary>The pause keeps the backups small, because the test restores many of them.</summary>
     private async Task RunAsync(NpgsqlConnection connection, int warehouse, Random chance)
     {
-        await terminals.GetValue(connection, _ => new(connection, warehouse, [.. Warehouses.Except([warehouse])]) { Random = chance })
+        await terminals.GetValue(connection, _ => new([connection], warehouse, [.. Warehouses.Except([warehouse])]) { Random = chance })
             .RunAsync(TpccTransactions.Mix);
         Interlocked.Increment(ref transactions);
         await Task.Delay(chance.Next(200));

@@ -4,7 +4,8 @@ using Picodata.Harness.Scheduling;
 namespace Picodata.ClusterUnit.Scale;
 
 /// <summary>A client of the model: the replicaset that has its rows, and the one that it is connected to.</summary>
-internal readonly record struct Seat(int Rows, int Instance);
+/// <param name="Instance">Null when it uses all of them in turn.</param>
+internal readonly record struct Seat(int Rows, int? Instance);
 
 /// <summary>Clients that run one workload on a new <see cref="ModelledCluster"/>, without a pause.</summary>
 /// <param name="Cache">That of the sequence which the workload draws from.</param>
@@ -21,11 +22,13 @@ internal sealed record ModelledLoad(ModelledWork Work, RoundCosts Costs, Prices 
         ModelledCluster cluster = await ModelledCluster.StartAsync(replicasets, Prices, Cache);
         int counted = Math.Max(FewestInAll, FewestOfClient * seats.Length), ended = 0;
         Usage[] before = [], each = [];
+        var pace = new EvenPace(seats.Length);
+        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Task.WhenAll(Enumerable.Range(0, seats.Length).Select(async client =>
         {
-            while (each.Length == 0)
+            for (int count = 1; !over.Task.IsCompleted; await Task.WhenAny(pace.NoteAsync(count++), over.Task))
             {
-                await RunTransactionAsync(cluster, seats, client);
+                await RunTransactionAsync(cluster, seats, client, seats[client].Instance ?? ((client + count) % replicasets));
                 if (++ended == counted / 2)
                 {
                     before = Array.ConvertAll(cluster.Machines, machine => machine.Used);
@@ -33,6 +36,7 @@ internal sealed record ModelledLoad(ModelledWork Work, RoundCosts Costs, Prices 
                 else if (ended == (counted / 2) + counted)
                 {
                     each = [.. cluster.Machines.Zip(before, (machine, old) => machine.Used.PerTransaction(old, counted))];
+                    over.SetResult();
                 }
             }
         }));
@@ -40,10 +44,10 @@ internal sealed record ModelledLoad(ModelledWork Work, RoundCosts Costs, Prices 
         return each;
     }
 
-    private async Task RunTransactionAsync(ModelledCluster cluster, Seat[] seats, int client)
+    private async Task RunTransactionAsync(ModelledCluster cluster, Seat[] seats, int client, int instance)
     {
         Random chance = Surroundings.Chance;
-        using var transaction = new ModelledTransaction(cluster, Costs, seats[client].Instance);
+        using var transaction = new ModelledTransaction(cluster, Costs, instance);
         if (TransactionShapes.CommitRounds(Work) == 0)
         {
             await transaction.ReadAsync(seats[client].Rows);

@@ -39,12 +39,10 @@ internal static class ScaleOutModel
 
     private static async Task<Prediction> PredictAsync(ModelledLoad load, double single, int replicasets, bool isRouted)
     {
-        // Each instance gets eight clients. A client is at its own rows as often as chance would have it, at most.
         Seat[] seats =
         [
-            .. from rows in Enumerable.Range(0, replicasets)
-               from number in Enumerable.Range(1, ClientsPerReplicaset)
-               select new Seat(rows, isRouted ? rows : (rows + number) % replicasets),
+            .. Enumerable.Range(0, replicasets)
+                .SelectMany(rows => Enumerable.Repeat(new Seat(rows, isRouted ? rows : null), ClientsPerReplicaset)),
         ];
         Usage[] each = await load.RunAsync(replicasets, seats);
         return new Prediction(
