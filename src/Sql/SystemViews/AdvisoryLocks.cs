@@ -311,33 +311,9 @@ public sealed class AdvisoryLocks
         ? holders.Keys.Where(hold => hold.ProcessId != processId && !(shared && hold.Scope.Shared)).Select(hold => hold.ProcessId)
         : [];
 
-    private bool ClosesCircle(int processId)
-    {
-        var seen = new HashSet<int>();
-        var open = new Stack<int>([processId]);
-        while (open.TryPop(out int waiter))
-        {
-            if (!waiting.TryGetValue(waiter, out (AdvisoryKey Key, bool Shared) wanted))
-            {
-                continue;
-            }
-
-            foreach (int blocker in Blockers(wanted.Key, waiter, wanted.Shared))
-            {
-                if (blocker == processId)
-                {
-                    return true;
-                }
-
-                if (seen.Add(blocker))
-                {
-                    open.Push(blocker);
-                }
-            }
-        }
-
-        return false;
-    }
+    private bool ClosesCircle(int processId) => WaitCycleSearch.IsInCycle(
+        processId,
+        waiter => waiting.TryGetValue(waiter, out var wanted) ? Blockers(wanted.Key, waiter, wanted.Shared) : []);
 
     /// <param name="Shared">Others may hold the lock in shared mode too.</param>
     /// <param name="OfTransaction">The lock ends with the transaction.</param>

@@ -21,12 +21,13 @@ internal sealed class WaitCycleSearch(int processId, Func<int, IEnumerable<int>>
             return false;
         }
 
-        (bool wasFoundBefore, wasFound) = (wasFound, IsInCycle());
+        (bool wasFoundBefore, wasFound) = (wasFound, IsInCycle(processId, blockersOf));
         due = waited + (wasFound ? Confirmation : new TimeSpan(Math.Clamp(waited.Ticks / 8, Shortest.Ticks, Longest.Ticks)));
         return wasFoundBefore && wasFound;
     }
 
-    private bool IsInCycle()
+    /// <summary>True when a process waits for itself through others.</summary>
+    public static bool IsInCycle(int processId, Func<int, IEnumerable<int>> blockersOf)
     {
         var reached = new HashSet<int>();
         var open = new Stack<int>([processId]);
