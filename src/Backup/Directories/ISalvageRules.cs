@@ -18,6 +18,9 @@ public interface ISalvageRules
     /// <summary>The field of a table's row id if its primary index has further parts, and so accepts a repeated one.</summary>
     int? RowIdFieldOf(SpaceDef table);
 
+    /// <summary>Gives a test of a table's bounds by the catalog in some rows. It is null for a table in no tree of partitions.</summary>
+    Func<uint, Func<ReadOnlySpan<byte>, bool>?> BoundsIn(ReplayedRows rows);
+
     /// <summary>The tables that have a bucket map in a replicaset's catalog, by their ids. The other tables are at the home.</summary>
     IReadOnlyDictionary<uint, TableBuckets> BucketsOf(ReplayedRows rows);
 }

@@ -109,9 +109,10 @@ public sealed class Salvage : IDisposable
                 IsWanted = table.Value,
             }),
         ];
+        Func<uint, Func<ReadOnlySpan<byte>, bool>?> bounds = rules.BoundsIn(newest.Rows);
         foreach (IGrouping<uint, TableSource> table in all.GroupBy(source => source.SpaceId))
         {
-            AddTable([.. table], catalog, maps.GetValueOrDefault(table.Key), sources.Current, [.. known[table.Key]]);
+            AddTable([.. table], catalog, maps.GetValueOrDefault(table.Key), sources.Current, [.. known[table.Key]], bounds(table.Key));
         }
     }
 
@@ -195,7 +196,8 @@ public sealed class Salvage : IDisposable
     }
 
     private void AddTable(
-        List<TableSource> sources, DatabaseImage catalog, TableBuckets? map, IReadOnlySet<string> current, HashSet<int> known)
+        List<TableSource> sources, DatabaseImage catalog, TableBuckets? map, IReadOnlySet<string> current, HashSet<int> known,
+        Func<ReadOnlySpan<byte>, bool>? isInBounds)
     {
         uint id = sources[0].SpaceId;
         var fitting = new List<(TableSource Source, SpaceDef Stored)>();
@@ -221,7 +223,12 @@ public sealed class Salvage : IDisposable
 
         SpaceDef newest = catalog.Schema.Space(id)!;
         var sieve = new RowSieve(newest, fitting.ConvertAll(one => one.Stored));
-        var table = new SalvagedTable(id, map, current, sieve, Rows, cancel) { Known = known, RowIdField = rules.RowIdFieldOf(newest) };
+        var table = new SalvagedTable(id, map, current, sieve, Rows, cancel)
+        {
+            Known = known,
+            RowIdField = rules.RowIdFieldOf(newest),
+            IsInBounds = isInBounds,
+        };
         foreach ((TableSource source, SpaceDef stored) in fitting)
         {
             long before = Rows.CountOf(id);

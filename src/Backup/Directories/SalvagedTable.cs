@@ -20,12 +20,15 @@ internal sealed class SalvagedTable(
     /// <summary>The field of a row id that is not the whole key. A row keeps it when a new distribution key moves the row.</summary>
     public int? RowIdField { get; init; }
 
+    /// <summary>Tests a row against the newest bounds of a partition; null for another table.</summary>
+    public Func<ReadOnlySpan<byte>, bool>? IsInBounds { get; init; }
+
     /// <summary>Adds the rows of one source. Returns what is wrong with them, one finding a line.</summary>
     /// <param name="rows">Names them for people.</param>
     /// <param name="isWanted">Null for all rows.</param>
     public IEnumerable<string> Add(DatabaseImage image, bool isCurrent, string rows, Func<ReadOnlySpan<byte>, bool>? isWanted)
     {
-        long unfit = 0, doubtful = 0;
+        long unfit = 0, outside = 0, doubtful = 0;
         using IndexCursor cursor = image.OpenCursor(id, KeyRange.All);
         while (cursor.MoveNext())
         {
@@ -40,6 +43,12 @@ internal sealed class SalvagedTable(
             int bucket = isComplete ? buckets?.BucketOf(row) ?? 0 : 0;
             if (isComplete && ((!isCurrent && Known.Contains(bucket)) || result.HasKeyOf(id, row) || !TryTakeRowId(row)))
             {
+                continue;
+            }
+
+            if (IsInBounds?.Invoke(row) == false)
+            {
+                outside++;
                 continue;
             }
 
@@ -63,6 +72,7 @@ internal sealed class SalvagedTable(
         return
         [
             .. Finding(unfit, $"{unfit} {rows}: they violate a NOT NULL or a unique key that was added later. {Salvage.Remedy}"),
+            .. Finding(outside, $"{outside} {rows}: they lie outside of the partition's later bounds. {Salvage.Remedy}"),
             .. Finding(doubtful, $"later deletions among {doubtful} restored {rows}: their buckets were moving, and are empty elsewhere"),
         ];
     }

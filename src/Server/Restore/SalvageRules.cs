@@ -2,6 +2,7 @@ using Picodata.Backup;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
 using Picodata.Storage;
 
 namespace Picodata.Server;
@@ -13,6 +14,12 @@ internal sealed class SalvageRules : ISalvageRules
         TableShape.Of(newest, spaceId) is { } shape ? shape.ChangeSince(TableShape.Of(stored, spaceId)!) : "it was dropped";
 
     public int? RowIdFieldOf(SpaceDef table) => table.Primary?.Parts.Count > 1 ? TableShape.RowIdFieldOf(table) : null;
+
+    public Func<uint, Func<ReadOnlySpan<byte>, bool>?> BoundsIn(ReplayedRows rows)
+    {
+        Func<uint, BoundsSieve?> bounds = PastCatalog.BoundsIn(rows);
+        return spaceId => bounds(spaceId) is { } sieve ? sieve.Holds : null;
+    }
 
     public IReadOnlyDictionary<uint, TableBuckets> BucketsOf(ReplayedRows rows)
     {

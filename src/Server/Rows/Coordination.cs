@@ -42,6 +42,9 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public void EndMoves() => coordinator.EndMoves();
 
+    /// <inheritdoc cref="SqlEngine.BoundsOf"/>
+    public Sql.Execution.BoundsSieve? BoundsOf(SpreadTable table) => engine!.BoundsOf(table.SpaceId);
+
     public TableShape? ShapeOf(SpreadTable table)
     {
         using DatabaseImage image = database.OpenImage();

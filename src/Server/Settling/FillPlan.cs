@@ -11,9 +11,6 @@ internal sealed record FillShare(LostTable Table, HashSet<int> Buckets, long Row
 {
     /// <summary>Further rows, which violate a NOT NULL or a unique key that was added later.</summary>
     public long Unfit { get; init; }
-
-    /// <summary>The table has become a partition since, so rows may lie outside of its bounds.</summary>
-    public bool IsAttachedSince { get; init; }
 }
 
 /// <summary>
@@ -99,7 +96,7 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
             rows[bucket] = sieve.IsComplete(cursor.Current) && sieve.TryTakeKeys(cursor.Current) ? (fit + 1, unfit) : (fit, unfit + 1);
         }
 
-        return new Found(rows, change, table.Shape.IsAttachedSince(earlier));
+        return new Found(rows, change);
     }
 
     private static FillShare Share(LostTable table, IEnumerable<int> buckets, Found found, bool isEarlier)
@@ -109,7 +106,6 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         return new FillShare(table, own, own.Sum(bucket => found.Rows.GetValueOrDefault(bucket).Fit), isEarlier, obstacle)
         {
             Unfit = obstacle is null ? own.Sum(bucket => found.Rows.GetValueOrDefault(bucket).Unfit) : 0,
-            IsAttachedSince = found.IsAttachedSince,
         };
     }
 
@@ -143,5 +139,5 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
 
     /// <summary>The rows of a table in each bucket that has any.</summary>
     /// <param name="Change">Why none of them fits the table any more; null when they do.</param>
-    private sealed record Found(Dictionary<int, (long Fit, long Unfit)> Rows, string? Change, bool IsAttachedSince = false);
+    private sealed record Found(Dictionary<int, (long Fit, long Unfit)> Rows, string? Change);
 }

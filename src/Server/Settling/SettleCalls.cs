@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Sharding;
+using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
@@ -14,18 +15,21 @@ internal sealed class SettleCalls(PeerReach reach, string replicaset, Cancellati
     public async Task<SettleState> AskAsync(SettleStep step, SettlementOrder order) =>
         SettleState.Decode((await RepeatAsync(() => CallAsync(new SettleRequest(step, order)))).Span);
 
-    /// <summary>Gives some buckets of a table their rows, in one transaction.</summary>
-    public Task FillAsync(uint spaceId, BucketBatch batch) => RepeatAsync(async () =>
+    /// <summary>Gives some buckets of a table their rows, in one transaction. Returns how many lie outside of its bounds.</summary>
+    public async Task<long> FillAsync(uint spaceId, BucketBatch batch) =>
+        new MsgPackReader((await RepeatAsync(() => SendAsync(spaceId, batch))).Span).ReadInt64();
+
+    private async Task<ReadOnlyMemory<byte>> SendAsync(uint spaceId, BucketBatch batch)
     {
-        Guid id = Guid.NewGuid();
+        (Guid id, ReadOnlyMemory<byte> answer) = (Guid.NewGuid(), default);
         for (int number = 0; number < batch.Pages.Count; number++)
         {
             var page = new FillPage(id, number, spaceId, batch.Pages[number], number == batch.Pages.Count - 1 ? batch.Buckets : []);
-            await CallAsync(new SettleRequest(SettleStep.Fill, new SettlementOrder(replicaset, [], []), page));
+            answer = await CallAsync(new SettleRequest(SettleStep.Fill, new SettlementOrder(replicaset, [], []), page));
         }
 
-        return default;
-    });
+        return answer;
+    }
 
     private Task<ReadOnlyMemory<byte>> CallAsync(SettleRequest request) =>
         reach.CallAsync(reach.Addresses[0], SettleRequest.Procedure, request.Encode(), cancel);

@@ -3,6 +3,8 @@ using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
+using Picodata.Sql.Execution;
+using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
@@ -52,6 +54,28 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
             .OrderBy(table => table.SpaceId),
     ];
 
+    /// <summary>Keeps the rows that lie within the bounds, if there are any.</summary>
+    private static List<ReadOnlyMemory<byte>> Sift(BoundsSieve? bounds, List<ReadOnlyMemory<byte>> pages, out long outside)
+    {
+        List<ReadOnlyMemory<byte>> sifted = [];
+        outside = 0;
+        foreach (ReadOnlyMemory<byte> page in pages)
+        {
+            var kept = new MsgPackWriter(page.Length);
+            for (var reader = new MsgPackReader(page.Span); !reader.AtEnd;)
+            {
+                ReadOnlySpan<byte> row = reader.ReadRaw();
+                bool isWithin = bounds?.Holds(row) != false;
+                kept.WriteRaw(isWithin ? row : default);
+                outside += isWithin ? 0 : 1;
+            }
+
+            sifted.Add(kept.WrittenMemory);
+        }
+
+        return sifted;
+    }
+
     private async ValueTask<ReadOnlyMemory<byte>> SendOnAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
     {
         try
@@ -93,8 +117,9 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
     {
         if (request is { Step: SettleStep.Fill, Page: { } page })
         {
-            await FillAsync(reign, request.Order.Replicaset, page, cancel);
-            return new byte[] { 0xc0 };
+            var answer = new MsgPackWriter(16);
+            answer.WriteInt64(await FillAsync(reign, request.Order.Replicaset, page, cancel));
+            return answer.WrittenMemory;
         }
 
         SettleState state = await PlanAsync(reign, request.Order, cancel);
@@ -136,7 +161,8 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
         return plan with { Tables = TablesAt(reign, name), Transactions = outcomes, Committed = reign.Settlement.Committed };
     }
 
-    private async Task FillAsync(Coordination reign, string name, FillPage page, CancellationToken cancel)
+    /// <summary>Returns the number of rows that it has left out.</summary>
+    private async Task<long> FillAsync(Coordination reign, string name, FillPage page, CancellationToken cancel)
     {
         ClusterModel model = member.Model;
         if (!LostReplicaset.IsExpelled(model, name))
@@ -144,6 +170,7 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
             throw new PeerException(PeerFailure.Refused, $"{name} is not expelled: its buckets are not filled");
         }
 
+        long outside = 0;
         if (Collect(page) is { } pages && reign.Tables.FirstOrDefault(table => table.SpaceId == page.SpaceId) is { } table)
         {
             // A placed table goes where it has been placed since, or else to the home.
@@ -156,8 +183,10 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
 
             Dictionary<int, string> targets = page.Buckets.ToDictionary(
                 bucket => bucket, bucket => heirs.ElementAtOrDefault(bucket - 1) ?? member.Self.ReplicasetName);
-            await reign.Settlement.FillAsync(table, name, targets, pages, cancel);
+            await reign.Settlement.FillAsync(table, name, targets, () => Sift(reign.BoundsOf(table), pages, out outside), cancel);
         }
+
+        return outside;
     }
 
     /// <summary>Gives all pages of a batch with its last one; else null.</summary>

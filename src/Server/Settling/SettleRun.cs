@@ -57,10 +57,11 @@ internal sealed class SettleRun(
     private static string Title(FillShare share) => $"{share.Table.Name}: {share.Buckets.Count} of {share.Table.BucketCount} buckets";
 
     private static string Caveats(FillShare share) =>
-        (share.Unfit == 0 ? "" : $"; {share.Unfit} more are LEFT OUT: they violate a NOT NULL or a unique key that was added later")
-        + (share is { IsAttachedSince: true, Rows: > 0 }
-            ? "; WARNING: it was attached later, and the rows are not checked against its bounds: DETACH and ATTACH it afterwards"
-            : "");
+        share.Unfit == 0 ? "" : $"; {share.Unfit} more are LEFT OUT: they violate a NOT NULL or a unique key that was added later";
+
+    /// <param name="outside">Those of its rows that the cluster has found outside of a partition's bounds.</param>
+    private static string Filled(FillShare share, long outside) => $"{share.Rows - outside} rows{Caveats(share)}"
+        + (outside == 0 ? "" : $"; {outside} more are LEFT OUT: they lie outside of the partition's later bounds");
 
     private bool IsOpened(FillShare share) => share.Obstacle is null || wish.GivesUp;
 
@@ -108,8 +109,8 @@ internal sealed class SettleRun(
         {
             try
             {
-                await FillAsync(share, share.Obstacle is null ? plan!.RowsOf(share) : []);
-                opened.Add($"{Title(share)}, {(share.Obstacle is null ? $"{share.Rows} rows{Caveats(share)}" : "given up")}");
+                long outside = await FillAsync(share, share.Obstacle is null ? plan!.RowsOf(share) : []);
+                opened.Add($"{Title(share)}, {(share.Obstacle is null ? Filled(share, outside) : "given up")}");
             }
             catch (PeerException refused) when (refused.Failure == PeerFailure.Refused)
             {
@@ -131,15 +132,17 @@ internal sealed class SettleRun(
         return true;
     }
 
-    private async Task FillAsync(FillShare share, Dictionary<int, List<byte[]>> rows)
+    private async Task<long> FillAsync(FillShare share, Dictionary<int, List<byte[]>> rows)
     {
-        int done = 0;
+        (int done, long outside) = (0, 0);
         foreach (BucketBatch batch in BucketBatches.Of(share.Buckets, rows))
         {
-            await calls.FillAsync(share.Table.SpaceId, batch);
+            outside += await calls.FillAsync(share.Table.SpaceId, batch);
             done += batch.Buckets.Count;
             progress.Report($"filling {share.Table.Name}", done * 100 / share.Buckets.Count, 100);
         }
+
+        return outside;
     }
 
     private void Section(string heading, IReadOnlyList<string> lines)

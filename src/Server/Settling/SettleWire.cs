@@ -15,7 +15,7 @@ internal enum SettleStep
     /// <summary>Expels the replicaset, and ends its transactions.</summary>
     Begin = 2,
 
-    /// <summary>Brings one <see cref="FillPage"/>. The answer is nil.</summary>
+    /// <summary>Brings one <see cref="FillPage"/>. The answer counts the rows of its batch that lie outside of their bounds.</summary>
     Fill = 3,
 
     /// <summary>Notes in the catalog that nothing waits for the replicaset.</summary>

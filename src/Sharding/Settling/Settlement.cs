@@ -91,12 +91,14 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
     /// 55P03 when the table is being written by a long transaction.
     /// </summary>
     /// <param name="targets">The new owner of each bucket.</param>
-    /// <param name="pages">Each has stored tuples, one after the other. Together they are all rows of these buckets.</param>
+    /// <param name="pages">
+    /// Is called under the table's lock. Each page has stored tuples, one after the other. Together they are all rows of these buckets.
+    /// </param>
     public Task FillAsync(
-        SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, IReadOnlyList<ReadOnlyMemory<byte>> pages,
+        SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, Func<IReadOnlyList<ReadOnlyMemory<byte>>> pages,
         CancellationToken cancel) =>
         coordinator.ChangeAsync(
-            table, TableLockMode.ShareWrite, fill => fill.FillAsync(table, lost, targets, pages), cancel, isSettling: true);
+            table, TableLockMode.ShareWrite, fill => fill.FillAsync(table, lost, targets, pages()), cancel, isSettling: true);
 
     private async Task<(List<OwnerDoubts> Heard, List<DbException> Silent)> AskAsync(string lost, string expelled, CancellationToken cancel)
     {

@@ -8,8 +8,7 @@ namespace Picodata.Sharding;
 /// What decides whether stored rows of an earlier time are still rows of a table. Names of the table and its columns do not.
 /// </summary>
 /// <param name="Truncations">How often the table was truncated. Some DDL does that too, and inserts the rows again.</param>
-/// <param name="Bounds">As <see cref="StoredLinks.BoundsOf"/>.</param>
-public sealed record TableShape(SpaceDef Space, long Truncations, string Bounds)
+public sealed record TableShape(SpaceDef Space, long Truncations)
 {
     /// <summary>The fields of the primary key. A row id stands alone: it tells rows apart, whatever follows it.</summary>
     public IEnumerable<int> Key => RowIdFieldOf(Space) is { } rowId ? [rowId] : Space.Primary!.Parts.Select(part => part.Field);
@@ -22,9 +21,7 @@ public sealed record TableShape(SpaceDef Space, long Truncations, string Bounds)
 
     /// <summary>Null when the image has no such table.</summary>
     public static TableShape? Of(DatabaseImage image, uint spaceId) =>
-        image.Schema.Space(spaceId) is { Primary: not null } space
-            ? new TableShape(space, TruncationsOf(image, spaceId), StoredLinks.BoundsOf(image, spaceId))
-            : null;
+        image.Schema.Space(spaceId) is { Primary: not null } space ? new TableShape(space, TruncationsOf(image, spaceId)) : null;
 
     /// <summary>The field of the hidden row id; null for a table with a primary key.</summary>
     public static int? RowIdFieldOf(SpaceDef table) =>
@@ -36,19 +33,15 @@ public sealed record TableShape(SpaceDef Space, long Truncations, string Bounds)
     public static TableShape Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
-        return new TableShape(reader.ReadSpace(), reader.ReadInt64(), reader.ReadString());
+        return new TableShape(reader.ReadSpace(), reader.ReadInt64());
     }
 
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(3);
+        writer.WriteArrayHead(2);
         writer.WriteSpace(Space);
         writer.WriteInt64(Truncations);
-        writer.WriteString(Bounds);
     }
-
-    /// <summary>True for a partition whose bounds the rows of an earlier shape were never checked against.</summary>
-    public bool IsAttachedSince(TableShape earlier) => Bounds.Length > 0 && Bounds != earlier.Bounds;
 
     /// <summary>What makes all rows of an earlier shape unfit; null when they fit. <see cref="RowSieve"/> finds single ones.</summary>
     public string? ChangeSince(TableShape earlier) =>

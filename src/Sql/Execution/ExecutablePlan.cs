@@ -51,6 +51,23 @@ public sealed class ExecutablePlan
     /// <param name="batchCost">Nodes of this cost or more run in batches where they can.</param>
     public static ExecutablePlan Compile(PlanNode root, double batchCost = PlanCompiler.UsualBatchCost) => new(root, PlanCompiler.Compile(root, batchCost));
 
+    /// <summary>Compiles an expression over a table's columns. The plan takes the row as its parameters.</summary>
+    /// <param name="read">Gets the ordinals of the columns that it reads.</param>
+    internal static ExecutablePlan OverRow(BoundExpression expression, List<int> read)
+    {
+        BoundExpression value = ExpressionRewriter.Rewrite(expression, node =>
+        {
+            if (node is not BoundColumn column)
+            {
+                return null;
+            }
+
+            read.Add(column.Column);
+            return new BoundParameter(column.Column, column.Type);
+        });
+        return Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", value)]));
+    }
+
     /// <summary>Starts the statement: runs writes and locks to their end, opens a query. <c>Transaction.BeginStatement</c> was called.</summary>
     public StatementOutcome Execute(ExecutionContext context)
     {

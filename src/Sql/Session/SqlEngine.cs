@@ -79,6 +79,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
+    /// <summary>By the newest committed catalog. Null for a table that is in no tree of partitions.</summary>
+    public Execution.BoundsSieve? BoundsOf(uint spaceId) => Execution.BoundsSieve.Of(State.Catalog, spaceId);
+
     /// <inheritdoc cref="RowIdSequences.AdvanceAll"/>
     public void AdvanceRowIds(CancellationToken cancel) => RowIdSequences.AdvanceAll(this, cancel);
 

@@ -50,8 +50,8 @@ internal sealed class LostPlace(SpreadBank bank, string name, Database archive) 
                 .ToDictionary(bucket => bucket, bucket => heirs[bucket / 3 % heirs.Length]);
 
             // twice, as after an answer that was lost
-            await Settlement.FillAsync(table, name, targets, givesUp ? [] : [RowsOf(table)], CancellationToken.None);
-            await Settlement.FillAsync(table, name, targets, givesUp ? [] : [RowsOf(table)], CancellationToken.None);
+            await Settlement.FillAsync(table, name, targets, () => givesUp ? [] : [RowsOf(table)], CancellationToken.None);
+            await Settlement.FillAsync(table, name, targets, () => givesUp ? [] : [RowsOf(table)], CancellationToken.None);
         }
 
         bank.Calls.Fates[name] = ReplicasetFate.Settled;

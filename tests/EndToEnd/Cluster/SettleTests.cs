@@ -104,6 +104,28 @@ public sealed class SettleTests : IDisposable
 
     [Fact]
     [Trait("speed", "slow")]
+    public async Task Rows_outside_of_a_partitions_later_bounds_are_left_out()
+    {
+        InstanceProcess third = (await StartAsync(3))[2];
+        await Home.ScalarAsync("""
+            CREATE TABLE p (id bigint, n int, PRIMARY KEY (id, n)) DISTRIBUTED BY (id) PARTITION BY LIST (n);
+            CREATE TABLE t PARTITION OF p DEFAULT;
+            INSERT INTO p SELECT g, n FROM generate_series(1, 100) g, generate_series(1, 3) n
+            """);
+        await SpreadAsync(3);
+        await Home.ScalarAsync("BACKUP");
+        await Home.ScalarAsync("DELETE FROM p WHERE n <> 2; CREATE TABLE u PARTITION OF p FOR VALUES IN (1, 3)");
+        int lost = (await KeysAsync(Lost)).Length;
+        Assert.Equal(0, await third.StopAsync());
+
+        string counts = $"{lost} rows; {2 * lost} more are LEFT OUT: they lie outside";
+        await SettleAsync(0, counts, Lost, "--path", cluster.Sub("backups"), "--give-up", "--execute");
+
+        Assert.Equal(["100|100"], await RowsAsync(Home, "SELECT count(*), count(DISTINCT id) FROM p"));
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
     public async Task Its_buckets_are_filled_from_backup_and_archive_and_the_others_keep_their_newest_rows()
     {
         InstanceProcess third = (await StartAsync(3))[2];

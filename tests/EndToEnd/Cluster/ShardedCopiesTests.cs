@@ -108,9 +108,11 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
             CREATE TABLE keyless (k int NOT NULL) DISTRIBUTED BY (k); INSERT INTO keyless SELECT id FROM acc;
             CREATE TABLE later (k int) DISTRIBUTED BY (k); INSERT INTO later SELECT nullif(id, 100) FROM acc;
             CREATE TABLE twice (k int, n int, v int, PRIMARY KEY (k, n)) DISTRIBUTED BY (k);
-            INSERT INTO twice SELECT id, n, 0 FROM acc, generate_series(1, 2) n
+            INSERT INTO twice SELECT id, n, 0 FROM acc, generate_series(1, 2) n;
+            CREATE TABLE parts (k int, n int, PRIMARY KEY (k, n)) DISTRIBUTED BY (k) PARTITION BY LIST (n);
+            CREATE TABLE rest PARTITION OF parts DEFAULT; INSERT INTO parts SELECT k, n FROM twice
             """);
-        await cluster.UntilSpreadAsync("keyless", "twice");
+        await cluster.UntilSpreadAsync("keyless", "twice", "rest");
         await cluster.UntilPlacedAsync();
         await cluster.Home.ScalarAsync("BACKUP");
 
@@ -119,6 +121,7 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         await cluster.Home.ScalarAsync("DELETE FROM later WHERE k IS NULL");
         await cluster.Home.ScalarAsync("ALTER TABLE later ALTER k SET NOT NULL");
         await cluster.Home.ScalarAsync("DELETE FROM twice WHERE n = 2; CREATE UNIQUE INDEX ON twice (k, v)");
+        await cluster.Home.ScalarAsync("DELETE FROM parts WHERE n = 2; CREATE TABLE second PARTITION OF parts FOR VALUES IN (2)");
         await cluster.UntilSpreadAsync("later");
         await cluster.UntilPlacedAsync();
         await cluster.Home.ScalarAsync("DELETE FROM e.emptied");
@@ -134,6 +137,8 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
 
         Assert.Contains("to 100 rows of s.placed that have moved to a replicaset without a directory", output, StringComparison.Ordinal);
         Assert.Contains("1 rows of later at default_1: they violate a NOT NULL", output, StringComparison.Ordinal);
+        Assert.Contains("rows of rest at default_1: they lie outside of the partition's later bounds", output, StringComparison.Ordinal);
+        Assert.Equal(100L, await restored.ScalarAsync("SELECT count(*) FROM parts"));
         Assert.Equal(100L, await restored.ScalarAsync("SELECT count(*) FROM s.placed"));
         Assert.Equal(0L, await restored.ScalarAsync("SELECT count(*) FROM e.emptied"));
         Assert.Equal(99L, await restored.ScalarAsync("SELECT count(*) FROM later"));

@@ -60,7 +60,7 @@ internal sealed class ColumnConversion(DdlContext context, TableDef table, Colum
         }
 
         var read = new List<int>();
-        ExecutablePlan compiled = FieldRewrite.Compile(value, read);
+        ExecutablePlan compiled = ExecutablePlan.OverRow(value, read);
         (RowDecoder decoder, var row) = (RowDecoder.InPlace(table, read), new Datum[table.Columns.Count]);
         SpreadRows? spread = RowsInPlace.Open(context, table);
         using var execution = new DdlExecution(context, DdlExecution.OfStatement(context));

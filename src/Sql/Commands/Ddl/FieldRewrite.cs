@@ -1,5 +1,4 @@
 using Picodata.Sql.Execution;
-using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -39,23 +38,6 @@ internal static class FieldRewrite
         }
 
         updates.Flush();
-    }
-
-    /// <summary>Compiles an expression over a table's columns. The plan takes the row as its parameters.</summary>
-    /// <param name="read">Gets the ordinals of the columns that it reads.</param>
-    public static ExecutablePlan Compile(BoundExpression expression, List<int> read)
-    {
-        BoundExpression value = ExpressionRewriter.Rewrite(expression, node =>
-        {
-            if (node is not BoundColumn column)
-            {
-                return null;
-            }
-
-            read.Add(column.Column);
-            return new BoundParameter(column.Column, column.Type);
-        });
-        return ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", value)]));
     }
 
     /// <summary>A copy of a tuple with another value in one field, which may lie after its end.</summary>

@@ -17,12 +17,12 @@ internal sealed class KeyFieldValues
     public KeyFieldValues(TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions)
     {
         var read = new List<int>();
-        predicate = expressions.Predicate is { } condition ? FieldRewrite.Compile(condition, read) : null;
+        predicate = expressions.Predicate is { } condition ? ExecutablePlan.OverRow(condition, read) : null;
         forPredicate = RowDecoder.InPlace(table, read);
 
         read = [];
         (int Ordinal, BoundExpression Value)[] computed = [.. expressions.Fields(table, parts).OrderBy(field => field.Ordinal)];
-        fields = [.. computed.Select(field => (FieldRewrite.Compile(field.Value, read), TableCodecs.Of(table.Columns[field.Ordinal])))];
+        fields = [.. computed.Select(field => (ExecutablePlan.OverRow(field.Value, read), TableCodecs.Of(table.Columns[field.Ordinal])))];
         forKeys = RowDecoder.InPlace(table, read);
         Ordinals = [.. computed.Select(field => field.Ordinal)];
         CallsRoutines = expressions.All.Any(

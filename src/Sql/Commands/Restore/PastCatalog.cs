@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
@@ -37,6 +38,14 @@ public sealed class PastCatalog : IDisposable
         using Transaction reading = rows.BeginReading();
         CatalogSnapshot catalog = Load(reading, AnyTier, null).Catalog;
         return [.. catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
+    }
+
+    /// <summary>Gives the bounds of a space by the catalog in some rows. They are null for a table in no tree of partitions.</summary>
+    public static Func<uint, BoundsSieve?> BoundsIn(ReplayedRows rows)
+    {
+        using Transaction reading = rows.BeginReading();
+        CatalogSnapshot catalog = Load(reading, AnyTier, null).Catalog;
+        return spaceId => BoundsSieve.Of(catalog, spaceId);
     }
 
     /// <summary>Where a database, a schema or a table is; null for other objects.</summary>

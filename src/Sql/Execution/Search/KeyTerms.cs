@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
-using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -59,8 +58,7 @@ internal sealed class KeyTerms(TableDef table, SearchKey key) : ITermSource
     {
         BoundExpression value = key.Expressions.Predicate is not { } predicate ? key.Value
             : new BoundCase(null, null, [new BoundWhen(predicate, key.Value)], null, key.Value.Type);
-        value = ExpressionRewriter.Rewrite(value, node => node is BoundColumn read ? new BoundParameter(read.Column, read.Type) : null);
-        return (ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("key", value)])),
+        return (ExecutablePlan.OverRow(value, []),
             new ExecutionContext(null!, new EvaluationContext(new TypeContext()), new StatementMemory(0)) { Parameters = row });
     }
 }

@@ -68,22 +68,34 @@ public sealed class TableShapeTests
     }
 
     [Theory]
-    [InlineData("", "alter table p attach partition t for values in (1)", true)]
-    [InlineData("alter table p attach partition t for values in (1)", "create table u partition of p for values in (2)", false)]
-    [InlineData("alter table p attach partition t for values in (1)", "alter table p detach partition t", false)]
-    [InlineData("alter table p attach partition t for values in (1)", "alter table top attach partition p for values in (1)", true)]
-    public async Task New_bounds_are_noticed(string before, string change, bool expected)
+    [InlineData("list (id)", "alter table p attach partition t for values in (1, 3)", "2 4")]
+    [InlineData("range (v)", "alter table p attach partition t for values from ('b') to ('d')", "1 4")]
+    [InlineData("list ((6 / (id - 1)))", "alter table p attach partition t for values in (6, 2)", "1 3")]
+    [InlineData("list (padded)", "alter table p attach partition t for values in (7)", "")]
+    [InlineData("list (v)", "alter table p attach partition t default; create table u partition of p for values in ('a', null)", "1 4")]
+    [InlineData("list (id)", "alter table p attach partition t default; alter table top attach partition p for values in (2)", "1 3 4")]
+    public async Task Earlier_rows_outside_of_later_bounds_are_found(string key, string change, string outside)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
         await using var client = new SqlClient(places.Bench.Session());
-        await client.RunAsync("create table t (id int primary key)");
+        await client.RunAsync("create table t (id int primary key, v text); insert into t values (1, 'a'), (2, 'b'), (3, 'c'), (4, null)");
+        await client.RunAsync("alter table t add padded int default 7");
         uint space = places.Bench.Engine.SpreadTables.Single().SpaceId;
-        await client.RunAsync($"create table p (like t) partition by list (id); create table top (like t) partition by list (id);{before}");
-        TableShape earlier = ShapeOf(places, space);
+        Assert.Null(places.Bench.Engine.BoundsOf(space));
+        using DatabaseImage earlier = places.Bench.Engine.Database.OpenImage();
+        await client.RunAsync($"""
+            delete from t; create table p (padded int, v text, id int not null) partition by {key};
+            create table top (like t) partition by list (id); {change}
+            """);
 
-        await client.RunAsync(change);
+        List<int> refused = [];
+        using IndexCursor cursor = earlier.OpenCursor(space, KeyRange.All);
+        for (int id = 1; cursor.MoveNext(); id++)
+        {
+            refused.AddRange(places.Bench.Engine.BoundsOf(space)!.Holds(cursor.Current) ? [] : [id]);
+        }
 
-        Assert.Equal(expected, ShapeOf(places, space).IsAttachedSince(earlier));
+        Assert.Equal(outside, string.Join(' ', refused));
     }
 
     /// <summary>The shape as the command gets it, through a message.</summary>
