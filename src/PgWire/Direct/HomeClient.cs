@@ -14,6 +14,9 @@ internal sealed class HomeClient : IDisposable
     private readonly DirectStatements direct;
     private readonly DirectClient client;
 
+    /// <summary>False until a round is tried. The session can have missed nothing before that.</summary>
+    private bool hasTried;
+
     public HomeClient(ISqlSession session, DirectStatements direct)
     {
         (this.session, this.direct) = (session, direct);
@@ -47,11 +50,14 @@ internal sealed class HomeClient : IDisposable
     /// <summary>
     /// Returns the next round, and its answer. Null when the session has to run it, which costs least for a description.
     /// </summary>
-    public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread) =>
-        !client.IsDue && Resting is { } resting && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
-        && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
-            ? (round, answer)
-            : null;
+    public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread)
+    {
+        hasTried = true;
+        return !client.IsDue && Resting is { } resting && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
+            && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
+                ? (round, answer)
+                : null;
+    }
 
     /// <inheritdoc cref="DirectClient.AwaitsRest"/>
     public bool AwaitsRest(in ReadOnlySequence<byte> unread) => client.AwaitsRest(unread);
@@ -60,10 +66,24 @@ internal sealed class HomeClient : IDisposable
     /// Call this before the resting session gets a message. Returns true when it stays at rest, and the block stays direct. That is
     /// usual for the messages that prepare and describe a statement.
     /// </summary>
-    public async ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body)
+    public ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body) =>
+        hasTried || IsSpread ? TellBeforeAsync(type, body) : new(RunsNothing(type, body.Span));
+
+    /// <inheritdoc cref="DirectClient.NoteSent"/>
+    public void NoteSent() => client.NoteSent();
+
+    /// <summary>Gives the session what it has missed, and the open block.</summary>
+    public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
+
+    public void Dispose() => client.Dispose();
+
+    private static bool RunsNothing(byte type, ReadOnlySpan<byte> body) =>
+        type is (byte)'P' or (byte)'H' or (byte)'S' || (type == (byte)'D' && body is [(byte)'S', ..]);
+
+    private async ValueTask<bool> TellBeforeAsync(byte type, ReadOnlyMemory<byte> body)
     {
         client.Untold.NoteNext(type, body.Span);
-        if ((type is (byte)'P' or (byte)'H' or (byte)'S' || (type == (byte)'D' && body.Span is [(byte)'S', ..])) && !client.HasUrgentNews)
+        if (RunsNothing(type, body.Span) && !client.HasUrgentNews)
         {
             foreach ((string name, UntoldStatement statement) in client.Untold.TakeStatements())
             {
@@ -80,12 +100,4 @@ internal sealed class HomeClient : IDisposable
             : HomeReason.Command).ConfigureAwait(false);
         return false;
     }
-
-    /// <inheritdoc cref="DirectClient.NoteSent"/>
-    public void NoteSent() => client.NoteSent();
-
-    /// <summary>Gives the session what it has missed, and the open block.</summary>
-    public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
-
-    public void Dispose() => client.Dispose();
 }
