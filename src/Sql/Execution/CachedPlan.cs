@@ -54,7 +54,14 @@ internal sealed class CachedPlan
     public RowPolicies? Reader { get; init; }
 
     /// <summary>It has a literal such as <c>'now'</c>, so no later statement may use it.</summary>
-    public bool IsOfMoment { get; init; }
+    public bool IsOfMoment => Moment is not null;
+
+    /// <summary>The transaction's timestamp that such a literal has got.</summary>
+    public long? Moment { get; init; }
+
+    /// <summary>True when its literals would get the same values now.</summary>
+    public bool HasLiteralsOf(TypeContext types) =>
+        Settings.Literals.AreThoseOf(types) && (Moment is null || Moment == types.TransactionTimestamp);
 
     /// <summary>Another user needs another one.</summary>
     public bool IsPersonal { get; init; }

@@ -45,6 +45,12 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
         }
     }
 
+    /// <summary>
+    /// As in PostgreSQL, a body's literals keep the values of their first use in a session. A rented session has had other clients,
+    /// so it reads them again when the time or the settings would give other values.
+    /// </summary>
+    public bool MayUseAgain(CachedPlan? plan) => !evaluation.IsAway || plan?.HasLiteralsOf(evaluation.Types) != false;
+
     /// <summary>A context in which one call evaluates its expressions without tables.</summary>
     public Execution.ExecutionContext RentContext()
     {

@@ -84,7 +84,9 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
     /// <param name="change">Makes the statement that is planned of the one that was written.</param>
     public PlannedStatement Prepare(RoutineSql sql, Func<Statement, Statement>? change = null)
     {
-        return kept.Plans[sql.Number] is { } planned && planned.Variables!.Fit(Types) ? planned : PrepareAnew(sql, change);
+        return kept.Plans[sql.Number] is { } planned && planned.Variables!.Fit(Types) && calls.MayUseAgain(planned.Plan)
+            ? planned
+            : PrepareAnew(sql, change);
     }
 
     private PlannedStatement PrepareAnew(RoutineSql sql, Func<Statement, Statement>? change)

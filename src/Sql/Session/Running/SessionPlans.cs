@@ -260,7 +260,7 @@ internal sealed class SessionPlans(
         Binder binder = BinderFor(statement, declared, catalog, isOfKey, variables);
         settings.Types.WasTimeRead = false;
         BoundStatement bound = binder.Bind(statement);
-        bool isOfMoment = settings.Types.WasTimeRead;
+        long? moment = settings.Types.WasTimeRead ? settings.Types.TransactionTimestamp : null;
         foreach (RelationAccess access in bound.Accesses)
         {
             WaitingTables.RequireRows(access.Relation);
@@ -292,7 +292,7 @@ internal sealed class SessionPlans(
             Statement = statement,
             Settings = PlanSettings.Of(settings.Types),
             Reader = binder.Uses.HasAskedPolicies && !isOfKey ? rights.Reader : null,
-            IsOfMoment = isOfMoment,
+            Moment = moment,
             IsPersonal = binder.Uses.IsPersonal,
             Guarded = binder.Uses.Guarded,
             Columns = settings.Types.Rules.HasInt8Results && variables is null ? AsInt8(bound.ResultColumns) : bound.ResultColumns,

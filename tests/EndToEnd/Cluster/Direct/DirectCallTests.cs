@@ -62,6 +62,26 @@ public sealed class DirectCallTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_function_does_not_get_the_literals_of_another_clients_call()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"""
+            CREATE FUNCTION read_{t}(k bigint) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
+                RETURN (now() = 'now') || ' ' || (SELECT extract(epoch FROM timestamptz '1970-01-02')::int FROM {t} WHERE id = k); END $$;
+            CREATE FUNCTION tokyo_{t}(k bigint) RETURNS text LANGUAGE plpgsql SET timezone = 'Asia/Tokyo'
+                AS $$ BEGIN RETURN read_{t}(k); END $$
+            """);
+        int direct = 0;
+        await cluster.Processes.UntilAsync("six clients have called directly", async () =>
+        {
+            await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+            (string function, string expected) = direct % 2 == 0 ? ("tokyo", "true 54000") : ("read", "true 86400");
+            Assert.Equal(expected, await RunAsync(client, $"SELECT {function}_{t}(id) FROM {t} WHERE id = {Key}"));
+            return await cluster.AtHomeAsync(WasDirect(client)) is true && ++direct == 6;
+        });
+    }
+
+    [Fact]
     public async Task A_prepared_block_does_not_get_the_time_of_another_clients_block()
     {
         string t = await cluster.TableAsync(", at timestamptz"), sql = $"DO $$ BEGIN UPDATE {t} SET at = 'now' WHERE id = {Key}; END $$";
