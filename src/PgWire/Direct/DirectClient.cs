@@ -56,7 +56,7 @@ internal sealed class DirectClient : IDisposable
     public bool IsDue => watcher.IsDue;
 
     /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
-    public bool HasUrgentNews => failed is not null || Block?.State is { HasOwnPath: true } or { IsFailed: true };
+    public bool HasUrgentNews => failed is not null || Block?.State is { ChangesAnalysis: true } or { IsFailed: true };
 
     private ClientBlock? Block => watcher.Block;
 

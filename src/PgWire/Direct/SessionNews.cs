@@ -34,8 +34,8 @@ internal sealed record SessionNews(
         session.NoteAttempt(Attempt, LastText);
         await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
 
-        // An unnamed statement without a description may have got its types under the wrong path. A failed block could not prepare it.
-        if (Block is { HasOwnPath: true } && session.Status == TransactionStatus.InTransaction
+        // An unnamed statement without a description may have got its types under other settings. A failed block could not prepare it.
+        if (Block is { ChangesAnalysis: true } && session.Status == TransactionStatus.InTransaction
             && Statements.FirstOrDefault(told => told.Name.Length == 0).Statement is { Text: not null } unnamed)
         {
             await unnamed.TellAsync(session, "").ConfigureAwait(false);

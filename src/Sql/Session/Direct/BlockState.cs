@@ -33,8 +33,11 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>True after an error, until it is rolled back to a savepoint.</summary>
     public bool IsFailed { get; init; }
 
-    /// <summary>True when names may mean other objects in it than outside. The role decides which schemas of the path count.</summary>
-    public bool HasOwnPath => Array.Exists(Settings, setting => setting.Name == SessionPath.Setting || SessionIdentity.Keeps(setting.Name));
+    /// <summary>
+    /// True when a text may be analyzed in another way in it than outside. Only timeouts and custom settings are known not to do that.
+    /// </summary>
+    public bool ChangesAnalysis => Array.Exists(
+        Settings, setting => !setting.Name.Contains('.') && !setting.Name.EndsWith("_timeout", StringComparison.Ordinal));
 
     /// <summary>True when its commit changes the settings of the session.</summary>
     public bool ChangesSession => Array.Exists(Settings, setting => !setting.IsLocal);

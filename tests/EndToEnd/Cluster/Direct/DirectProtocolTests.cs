@@ -90,6 +90,8 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (false, [.. Query("BEGIN"), .. Described(add), .. bound, .. Described("SELECT wrong"), .. simple, .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. simple, .. Described(add), .. Bind("", "x"), .. Execute, .. Sync, .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. Query("SET LOCAL search_path = ''"), .. Described(add), .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Query("SET LOCAL sql_int8_results = on"), .. Described(add), .. Query("ROLLBACK")]),
+            (false, [.. Query("BEGIN"), .. Query("SET LOCAL sql_dialect = postgresql"), .. Described("SELECT $1 + 1"), .. Query("ABORT")]),
             (false, [.. Query("BEGIN"), .. Query("SET LOCAL work_mem = 'much'"), .. simple, .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. Query("RELEASE p"), .. Query("COMMIT"), .. Query("SET LOCAL work_mem = '8MB'")]),
             (false, [.. Query("BEGIN"), .. Query("SET LOCAL search_path = ''"), .. unnamed, .. Query("COMMIT")]),
