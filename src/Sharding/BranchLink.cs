@@ -10,8 +10,14 @@ namespace Picodata.Sharding;
 /// <param name="lost">Told when the stream broke, or stayed silent, in a call.</param>
 internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, Func<bool> isPrimary, Action<BranchLink> lost)
 {
+    /// <summary>After a statement's cancel, its calls have so long to end. The transaction may continue from a savepoint.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
+
     private readonly BranchFrames frames = new(stream);
     private volatile string? end;
+
+    /// <summary>The statement whose cancel was noticed last, and a timestamp of that moment.</summary>
+    private (CancellationToken Statement, long At) cancelled;
 
     /// <summary>Of the call that was begun, when its statement is traced.</summary>
     private Activity? span;
@@ -21,6 +27,9 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
 
     /// <summary>The owner knows <see cref="BranchCall.Trace"/>.</summary>
     public bool TakesTraces { get; set; }
+
+    /// <summary>Calls with this token end the stream only a <see cref="Grace"/> after its cancel.</summary>
+    public CancellationToken Statement { get; set; }
 
     public long Epoch => epoch;
 
@@ -170,6 +179,25 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
         ValueTask<bool> reading = frames.ReadAsync(CancellationToken.None);
         if (reading.IsCompleted)
             return await reading.ConfigureAwait(false);
-        return await reading.AsTask().WaitAsync(BranchWire.Silence, time, cancel).ConfigureAwait(false);
+        Task<bool> answer = reading.AsTask();
+        try
+        {
+            return await answer.WaitAsync(BranchWire.Silence, time, cancel).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested && cancel == Statement)
+        {
+            cancelled = cancelled.Statement == cancel ? cancelled : (cancel, time.GetTimestamp());
+            if (Grace - time.GetElapsedTime(cancelled.At) is { Ticks: > 0 } left)
+            {
+                await ((Task)answer.WaitAsync(left, time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (!answer.IsCompleted)
+            {
+                throw;
+            }
+
+            return await answer.ConfigureAwait(false);
+        }
     }
 }

@@ -419,7 +419,7 @@ internal sealed class RemoteBranch : IBranch
 
     private async ValueTask<BranchReply> CallAsync(CancellationToken stop = default)
     {
-        BranchReply reply = await link.CallAsync(statement, stop).ConfigureAwait(false);
+        BranchReply reply = await link.CallAsync(link.Statement = statement, stop).ConfigureAwait(false);
         savepoint = (int)reply.Savepoint;
         return reply;
     }

@@ -32,6 +32,38 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_transaction_keeps_its_writes_after_a_timeout_of_a_fragment()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(client, $"BEGIN; UPDATE {t} SET n = 5 WHERE id = {cluster.Keys[0]}; SAVEPOINT s; SET LOCAL statement_timeout = 500");
+        string slow = "repeat('a', 3000000 + n) LIKE '%' || repeat('a', 100000) || '_b%'";
+        Assert.Equal("57014", await StateOfAsync(client, $"SELECT count(*) FROM {t} WHERE {slow}"));
+
+        await RunAsync(client, "ROLLBACK TO s; COMMIT");
+
+        Assert.Equal(5L, await RunAsync(client, $"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task A_transaction_keeps_its_writes_after_timeouts_between_short_calls()
+    {
+        string t = await cluster.TableAsync(), add = $"UPDATE {t} SET n = n + 1 WHERE id = {cluster.Keys[0]}";
+        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(client, $"SET direct_statements = off; BEGIN; {add}; SAVEPOINT s");
+        for (int i = 0; i < 20; i++)
+        {
+            await RunAsync(client, "SET LOCAL statement_timeout = 50");
+            Assert.Equal("57014", await StateOfAsync(client, $"DO $$ BEGIN LOOP {add}; END LOOP; END $$"));
+            await RunAsync(client, "ROLLBACK TO s");
+        }
+
+        await RunAsync(client, $"{add}; COMMIT");
+
+        Assert.Equal(2L, await RunAsync(client, $"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
     public async Task A_transaction_that_has_only_locks_commits_after_a_cancelled_statement()
     {
         string t = await cluster.TableAsync();
