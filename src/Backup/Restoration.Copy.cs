@@ -75,7 +75,9 @@ public sealed partial class Restoration
         while (image.MoveNext() && image.SpaceId <= SystemSpaces.Schema)
         {
             if (SchemaKeys.SpreadsBeyond(replicaset, image.SpaceId, image.Tuple))
-                throw new BackupException($"sharded tables have rows on replicasets other than {replicaset}, and this copy of {name} lacks them: restore a backup");
+                throw new BackupException(
+                    $"sharded tables have rows on replicasets other than {replicaset}, and this copy of {name} lacks them: "
+                    + "restore a backup, or start a copy from each replicaset and run `picodata recover --plan`");
         }
         return new RestoredCopy(0, database.LogLsn, database.NewestSharedTime(), name, others);
     }
