@@ -11,6 +11,9 @@ namespace Picodata.PgWire;
 /// </summary>
 internal sealed class DirectClient : IDisposable
 {
+    /// <summary>How often a round is sent to the owner that its last reply has named.</summary>
+    private const int MostResends = 2;
+
     /// <summary>A cancel could as well have arrived before a shorter attempt, so the session is not told of that.</summary>
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
 
@@ -244,31 +247,21 @@ internal sealed class DirectClient : IDisposable
             return DirectReply.Left(refusal);
         }
 
-        reply = await RunAtOwnerAsync(route, rented).ConfigureAwait(false);
+        bool followsHabit = route is { Request.MayTravel: true, Owner: not null } && !InBlock;
+        DirectOwner? owner = (followsHabit && habit.Replicaset is { } usual ? direct.Places.Find(usual) : null) ?? route.Owner;
+        reply = await RunAtAsync(owner, route.Request, rented).ConfigureAwait(false);
+        for (int left = MostResends; left > 0 && reply.Owner is { } named && direct.Places.Find(named) is { } next; left--)
+        {
+            reply = await RunAtAsync(owner = next, route.Request with { MayTravel = false }, null).ConfigureAwait(false);
+        }
+
+        if (followsHabit)
+        {
+            habit.Note(owner!.Replicaset);
+        }
+
         route.Backoff?.NoteReply(reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
-        return reply;
-    }
-
-    private ValueTask<DirectReply> RunAtOwnerAsync(in RoundRoute route, RentedSession? rented) =>
-        route is not { Request.MayTravel: true, Owner: { } nearest } ? RunAtAsync(route.Owner, route.Request, rented)
-        : !InBlock && habit.Replicaset is { } usual ? TravelAsync(direct.Places.Find(usual) ?? nearest, route.Request, rented)
-        : TravelAsync(nearest, route.Request, rented);
-
-    /// <summary>Runs a round without a visible key. It goes on once if its first rows are elsewhere.</summary>
-    private async ValueTask<DirectReply> TravelAsync(DirectOwner owner, DirectRequest request, RentedSession? rented)
-    {
-        DirectReply reply = await RunAtAsync(owner, request, rented).ConfigureAwait(false);
-        if (reply.Owner is { } first && direct.Places.Find(first) is { } next)
-        {
-            reply = await RunAtAsync(owner = next, request with { MayTravel = false }, null).ConfigureAwait(false);
-        }
-
-        if (!InBlock)
-        {
-            habit.Note(owner.Replicaset);
-        }
-
         return reply;
     }
 

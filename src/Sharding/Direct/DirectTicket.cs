@@ -46,6 +46,9 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public HomeReason? Refusal => isTooLarge ? HomeReason.TooLong : Coordinated?.Refusal;
 
+    public bool IsOvertaken => Coordinated is null && Snapshot is null
+        && ((admitted is { } first && atStart.IsOutdatedIn(first)) || further?.Any(atStart.IsOutdatedIn) == true);
+
     public BlockPart[] OtherParts => Coordinated?.Kept ?? [];
 
     public bool HasTableClaims => rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind is ClaimKind.Writes or ClaimKind.Whole);

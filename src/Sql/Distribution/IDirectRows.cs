@@ -86,6 +86,9 @@ public interface IDirectTicket
     /// <summary>Why the result of <see cref="Coordinate"/> has left the statement to the home; null when it has not.</summary>
     HomeReason? Refusal => null;
 
+    /// <summary>True when a part was prepared meanwhile in the buckets of a statement that has used only this owner.</summary>
+    bool IsOvertaken => false;
+
     /// <summary>The parts at other owners that have kept the statement of a block.</summary>
     BlockPart[] OtherParts => [];
 

@@ -103,7 +103,11 @@ public sealed class RentedSession
             }
         }
 
-        return admission.Draws.Drawn.Count == 0 ? outcome : outcome with { Drawn = [.. admission.Draws.Drawn] };
+        // Another run here would draw new values and leave a gap, and one that has waited for a lock would lose its turn again.
+        return admission.Draws.Drawn.Count > 0 ? outcome with { Drawn = [.. admission.Draws.Drawn] }
+            : outcome.Refusal == HomeReason.Unavailable && !watch.HasWaited && terms.Ticket is { IsOvertaken: true } overtaken
+                ? outcome with { Owner = overtaken.Rows.Replicaset }
+            : outcome;
     }
 
     /// <summary>Call this before the round's Sync. It computes the rows that the client has yet to fetch in a block.</summary>

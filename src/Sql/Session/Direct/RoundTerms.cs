@@ -38,7 +38,7 @@ public readonly record struct RoundOutcome(HomeReason? Refusal)
     /// <summary>The values that it has drawn from sequences, also if it was taken back.</summary>
     public DrawnValue[] Drawn { get => field ?? []; init; }
 
-    /// <summary>With a refusal: the replicaset that has the round's first rows, and should run it. Else null.</summary>
+    /// <summary>With a refusal: the replicaset that should run it again, such as that of its first rows. Else null.</summary>
     public string? Owner { get; init; }
 
     /// <summary>

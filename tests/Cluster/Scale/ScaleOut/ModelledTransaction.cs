@@ -14,6 +14,9 @@ namespace Picodata.ClusterUnit.Scale;
 /// <param name="instance">Where its client is connected.</param>
 internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts costs, int instance) : IDisposable
 {
+    /// <summary>A round that meets a prepared part is sent twice more, or waits about as long as three attempts do.</summary>
+    private const int Attempts = 3;
+
     private readonly Guid id = Surroundings.NewGuid();
     private readonly OrderedDictionary<int, (int Statements, bool HasWritten)> parts = [];
     private (Transaction Local, IShardedTransaction Rows)? atHome;
@@ -31,10 +34,15 @@ internal sealed class ModelledTransaction(ModelledCluster cluster, RoundCosts co
     /// <param name="sequence">The one that the stretch may draw from.</param>
     public async Task RunAsync(Stretch stretch, int replicaset, uint sequence)
     {
-        if (atHome is not null || !await TryRunAtOwnerAsync(stretch, replicaset, sequence))
+        for (int left = Attempts; left > 0 && atHome is null; left--)
         {
-            await RunAtHomeAsync(stretch, replicaset);
+            if (await TryRunAtOwnerAsync(stretch, replicaset, sequence))
+            {
+                return;
+            }
         }
+
+        await RunAtHomeAsync(stretch, replicaset);
     }
 
     public async Task CommitAsync()

@@ -14,6 +14,34 @@ public sealed class WideBlockTests(DirectCluster cluster)
     private long Other => cluster.OtherKeys[0];
 
     [Theory]
+    [InlineData("i2", "SELECT 1")]
+    [InlineData("i3", "BEGIN")]
+    public async Task A_round_that_a_wide_commit_overtakes_runs_again_at_its_owner(string instance, string begin)
+    {
+        string t = await cluster.TableAsync();
+        (long read, long own) = (cluster.Keys[0], cluster.Keys[1]);
+        await cluster.AtHomeAsync($"INSERT INTO {t} VALUES ({cluster.HomeKey})");
+        await cluster.Processes.UntilAsync("an overtaken round has stayed direct", async () =>
+        {
+            await cluster.AtHomeAsync($"UPDATE {t} SET n = 0");
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            await RunAsync(client, begin);
+            await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {own}");
+            Task<object?> reading = RunAsync(client, $"SELECT n FROM {t} WHERE id = {read} AND pg_sleep(0.5 + n * 0) IS NOT NULL");
+            string sleeps = $"SELECT query LIKE '%pg_sleep%' FROM pg_stat_activity WHERE pid = {client.ProcessID}";
+            await cluster.Processes.UntilAsync("it has begun", async () => await cluster.AtHomeAsync(sleeps) is true);
+
+            await cluster.AtHomeAsync($"UPDATE {t} SET n = 7 WHERE id IN ({read}, {cluster.HomeKey})");
+
+            // The old value means that the round had ended before the commit.
+            bool hasStayed = await reading is 7 && await cluster.AtHomeAsync(WasDirect(client)) is true;
+            await RunAsync(client, "COMMIT");
+            Assert.Equal(15L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+            return hasStayed;
+        });
+    }
+
+    [Theory]
     [InlineData("i2")]
     [InlineData("i3")]
     public async Task A_transfer_between_two_owners_runs_without_the_home_and_the_next_statement_sees_it(string instance)
