@@ -11,14 +11,16 @@ internal sealed class PlannedStatement(Statement statement, SqlType?[] declared,
     /// <summary>Counts the plan; null unless the statement is kept.</summary>
     private MemoryShare? share;
     private int keepers;
+    private bool hasFixedTypes;
 
     public Statement Statement { get; } = statement;
 
     /// <summary>Types of parameters that are fixed; null where they are to be inferred.</summary>
-    public SqlType?[] Declared { get; set; } = declared;
+    public SqlType?[] Declared { get; private set; } = declared;
 
     /// <summary>Key in the shared plan cache; null when the plan is not to be shared.</summary>
-    public string? CacheKey { get; } = cacheKey;
+    public string? CacheKey =>
+        cacheKey is null || !hasFixedTypes ? cacheKey : $"{cacheKey}\0{string.Join(',', Declared.Select(type => type!.Oid))}";
 
     /// <summary>Setting it throws 53200 if the statement is kept and the new plan does not fit in its share.</summary>
     public CachedPlan? Plan
@@ -55,6 +57,11 @@ internal sealed class PlannedStatement(Statement statement, SqlType?[] declared,
             field = value;
         }
     }
+
+    /// <summary>
+    /// Sets the types that the client is told. A new statement with this text may infer others, so later plans are not shared with it.
+    /// </summary>
+    public void FixTypes(SqlType?[] types) => (Declared, hasFixedTypes) = (types, types.Length > 0);
 
     /// <summary>Names the statements that are kept together with this one. They must have no plans yet.</summary>
     public void SetParts(IReadOnlyList<PlannedStatement> statements)

@@ -119,8 +119,8 @@ internal sealed class ProcedureCalls(
     {
         PlannedStatement arguments = ArgumentsOf(prepared.Planned);
         CachedPlan plan = plans.PlanOf(arguments);
-        (prepared.ParameterTypes, prepared.Columns, arguments.Declared) =
-            (plan.ParameterTypes, OutputsOf(ProcedureOf(plan)), [.. plan.ParameterTypes]);
+        (prepared.ParameterTypes, prepared.Columns) = (plan.ParameterTypes, OutputsOf(ProcedureOf(plan)));
+        arguments.FixTypes([.. plan.ParameterTypes]);
     }
 
     /// <summary>Parameters of utility statements arrive as text when the client did not say a type.</summary>

@@ -64,8 +64,8 @@ internal sealed class SessionPlans(
             return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
         }
 
-        bool isShared = planned.CacheKey is not null && !transaction.HasDdl;
-        if (isShared && Cache.Find(planned.CacheKey, catalog, rights.Reader) is { } found && !ReferenceEquals(found, planned.Plan)
+        string? key = transaction.HasDdl ? null : planned.CacheKey;
+        if (key is not null && Cache.Find(key, catalog, rights.Reader) is { } found && !ReferenceEquals(found, planned.Plan)
             && !found.HasOldStatistics)
         {
             counts.Count(SqlEvent.PlanFound);
@@ -76,9 +76,9 @@ internal sealed class SessionPlans(
             ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
             : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
         planned.Plan = plan;
-        if (isShared && !plan.IsOfMoment)
+        if (key is not null && !plan.IsOfMoment)
         {
-            Cache.Add(planned.CacheKey!, plan);
+            Cache.Add(key, plan);
         }
 
         return plan;

@@ -244,7 +244,7 @@ internal sealed class PreparedStatements(
             CachedPlan plan = plans.PlanOf(planned);
             prepared.ParameterTypes = plan.ParameterTypes;
             prepared.Columns = plan.Columns;
-            planned.Declared = ResolvedTypes(planned.Declared, plan.ParameterTypes);
+            planned.FixTypes(ResolvedTypes(planned.Declared, plan.ParameterTypes));
             return;
         }
 
