@@ -45,6 +45,9 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     /// <inheritdoc cref="SqlEngine.BoundsOf"/>
     public Sql.Execution.BoundsSieve? BoundsOf(SpreadTable table) => engine!.BoundsOf(table.SpaceId);
 
+    /// <inheritdoc cref="SqlEngine.HoldsRows"/>
+    public bool HoldsRows(SpreadTable table) => engine!.HoldsRows(table.SpaceId);
+
     public TableShape? ShapeOf(SpreadTable table)
     {
         using DatabaseImage image = database.OpenImage();

@@ -115,7 +115,7 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         if (end.Schema.Space(table.SpaceId) is null && home.Schema.Space(table.SpaceId) is null)
         {
             const string Newer = "it was created or restored after the time that the source reaches";
-            return [new FillShare(table, [.. table.Buckets], 0, false, Newer)];
+            return [new FillShare(table, [.. table.Buckets], 0, false, table.HoldsRows ? Newer : null)];
         }
 
         Found found = Count(end, table);

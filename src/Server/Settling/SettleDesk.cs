@@ -49,8 +49,9 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
     [
         .. reign.Tables.Select(table => (Table: table, Buckets: reign.Settlement.BucketsAt(table, name), Shape: reign.ShapeOf(table)))
             .Where(one => one.Buckets.Count > 0 && one.Shape is not null)
-            .Select(one =>
-                new LostTable(one.Table.SpaceId, one.Table.Name, one.Table.BucketCount, one.Table.KeyFields, one.Buckets, one.Shape!))
+            .Select(one => new LostTable(
+                one.Table.SpaceId, one.Table.Name, one.Table.BucketCount, one.Table.KeyFields, one.Buckets, one.Shape!,
+                reign.HoldsRows(one.Table)))
             .OrderBy(table => table.SpaceId),
     ];
 

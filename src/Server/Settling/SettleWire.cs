@@ -87,28 +87,30 @@ internal sealed record FillPage(Guid Batch, int Number, uint SpaceId, ReadOnlyMe
 
 /// <summary>A table that has buckets at the lost replicaset.</summary>
 /// <param name="KeyFields">The fields of its distribution key. Empty for a whole table.</param>
+/// <param name="HoldsRows">False for a partitioned table whose rows are all in its partitions.</param>
 internal sealed record LostTable(
-    uint SpaceId, string Name, int BucketCount, IReadOnlyList<int> KeyFields, IReadOnlyList<int> Buckets, TableShape Shape)
+    uint SpaceId, string Name, int BucketCount, IReadOnlyList<int> KeyFields, IReadOnlyList<int> Buckets, TableShape Shape, bool HoldsRows)
 {
     public static LostTable Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
         return new LostTable(
             reader.ReadUInt32(), reader.ReadString(), (int)reader.ReadInt64(), reader.ReadNumbers(), reader.ReadNumbers(),
-            TableShape.Read(ref reader));
+            TableShape.Read(ref reader), reader.ReadBoolean());
     }
 
     public int BucketOf(ReadOnlySpan<byte> tuple) => BucketHash.Of(tuple, KeyFields, BucketCount);
 
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(6);
+        writer.WriteArrayHead(7);
         writer.WriteUInt64(SpaceId);
         writer.WriteString(Name);
         writer.WriteInt64(BucketCount);
         writer.WriteNumbers(KeyFields);
         writer.WriteNumbers(Buckets);
         Shape.Write(writer);
+        writer.WriteBoolean(HoldsRows);
     }
 }
 

@@ -82,6 +82,10 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <summary>By the newest committed catalog. Null for a table that is in no tree of partitions.</summary>
     public Execution.BoundsSieve? BoundsOf(uint spaceId) => Execution.BoundsSieve.Of(State.Catalog, spaceId);
 
+    /// <summary>False for a partitioned table whose rows are all in its partitions.</summary>
+    public bool HoldsRows(uint spaceId) =>
+        State.Catalog is var catalog && catalog.FindTableBySpace(spaceId) is { } table && catalog.HoldsRows(table);
+
     /// <inheritdoc cref="RowIdSequences.AdvanceAll"/>
     public void AdvanceRowIds(CancellationToken cancel) => RowIdSequences.AdvanceAll(this, cancel);
 

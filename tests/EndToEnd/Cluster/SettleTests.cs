@@ -126,6 +126,22 @@ public sealed class SettleTests : IDisposable
 
     [Fact]
     [Trait("speed", "slow")]
+    public async Task A_partitioned_table_that_is_newer_than_the_backup_needs_no_rows()
+    {
+        InstanceProcess third = (await StartAsync(3))[2];
+        await Home.ScalarAsync("CREATE TABLE t (id bigint PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 100)");
+        await Home.ScalarAsync("BACKUP");
+        await Home.ScalarAsync("CREATE TABLE p (id bigint PRIMARY KEY) PARTITION BY RANGE (id); ALTER TABLE p ATTACH PARTITION t DEFAULT");
+        await SpreadAsync(3);
+        Assert.Equal(0, await third.StopAsync());
+
+        await SettleAsync(0, "p: 1000 of 3000 buckets, 0 rows", Lost, "--path", cluster.Sub("backups"), "--execute");
+
+        Assert.Equal(100L, await Home.ScalarAsync("SELECT count(*) FROM p"));
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
     public async Task Its_buckets_are_filled_from_backup_and_archive_and_the_others_keep_their_newest_rows()
     {
         InstanceProcess third = (await StartAsync(3))[2];
