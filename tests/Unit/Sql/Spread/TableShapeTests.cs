@@ -98,6 +98,36 @@ public sealed class TableShapeTests
         Assert.Equal(outside, string.Join(' ', refused));
     }
 
+    [Theory]
+    [InlineData("mood", "list", "in ('ok', 'sad')", "'ok'", "'glad'")]
+    [InlineData("mood", "range", "from ('sad') to ('glad')", "'ok'", "'glad'")]
+    [InlineData("citext", "list", "in ('Ann')", "'ANN'", "'Bob'")]
+    [InlineData("char(3)", "list", "in ('a')", "'a '", "'b'")]
+    [InlineData("numeric", "list", "in (1.0)", "1.00", "2")]
+    [InlineData("timestamptz", "range", "from ('2020-01-01') to ('2020-01-02')", "'2020-01-01 00:30'", "'2020-01-02 00:30'")]
+    [InlineData("int", "hash", "with (modulus 2, remainder 0)", "1", "3")]
+    public async Task A_partition_holds_its_own_rows_and_not_its_siblings(string type, string by, string bound, string own, string other)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync($"""
+            set timezone = 'Asia/Tokyo'; create extension citext; create type mood as enum ('sad', 'ok', 'glad');
+            create table p (id int, v {type}) partition by {by} (v); create table t partition of p for values {bound};
+            create table u partition of p {(by == "hash" ? "for values with (modulus 2, remainder 1)" : "default")}
+            """);
+        await client.RunAsync($"insert into p values (1, {own}), (2, {other})");
+        using DatabaseImage image = places.Bench.Engine.Database.OpenImage();
+        uint[] spaces = [image.Schema.Space("t")!.Id, image.Schema.Space("u")!.Id];
+
+        foreach (uint space in spaces)
+        {
+            using IndexCursor cursor = image.OpenCursor(space, KeyRange.All);
+            Assert.True(cursor.MoveNext());
+            byte[] row = cursor.Current.ToArray();
+            Assert.Equal([space], spaces.Where(holder => places.Bench.Engine.BoundsOf(holder)!.Holds(row)));
+        }
+    }
+
     /// <summary>The shape as the command gets it, through a message.</summary>
     private static TableShape ShapeOf(SpreadPlaces places, uint space)
     {
