@@ -227,8 +227,18 @@ internal sealed class SpreadStatements(
     public IReadOnlyList<TableIndex> IndexesOf(TableDef table) =>
         FindAltered(table.SpaceId) is { } known ? [.. table.Indexes.Where(index => known.HasIndex(index.Storage))] : table.Indexes;
 
-    /// <summary>Estimates the rows of a table at all its places.</summary>
-    public long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
+    /// <summary>
+    /// Estimates the rows of a table at all its places, for a plan. A few rows at the home are no sample: one distribution key elsewhere
+    /// may have millions. A plan for an empty table would then compare every pair of rows.
+    /// </summary>
+    public long RowsOf(uint space)
+    {
+        const long LeastSample = 20, RowsWithoutSample = 100;
+        IShards? shards = engine.Options.Shards;
+        long here = engine.Database.Statistics(space).Rows, all = here + (shards?.EstimateRows(space) ?? 0);
+        bool lacksSample = here < LeastSample && shards?.IsSpread(space) == true && shards.SampleOf(space) is null;
+        return lacksSample ? Math.Max(all, RowsWithoutSample) : all;
+    }
 
     private async ValueTask FixMomentAsync(IShards shards)
     {

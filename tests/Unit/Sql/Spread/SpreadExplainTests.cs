@@ -12,7 +12,7 @@ namespace Picodata.Unit.Sql.Spread;
 public sealed class SpreadExplainTests
 {
     private const string Setup = """
-        create table t (k int primary key, g int, v int, s text); insert into t select i, i % 6, i, 'r' || i from generate_series(1, 60) i;
+        create table t (k int primary key, g int, v int, s text); insert into t select i, i % 6, i, 'r' || i from generate_series(1, 70) i;
         create table u (k int, n int, v int, primary key (k, n)) distributed by (k); insert into u select i % 60, i, i from generate_series(1, 150) i;
         create table x (k int primary key, v int); insert into x select i, i from generate_series(1, 400) i;
         create table w (id int primary key, name text) distributed globally; insert into w select i, 'w' || i from generate_series(1, 6) i
