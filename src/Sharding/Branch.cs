@@ -274,6 +274,15 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         await draft.WaitBuiltAsync(statement).ConfigureAwait(false);
     }
 
+    public async ValueTask<ReadOnlyMemory<byte>> LookUpAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
+    {
+        await OpenViewAsync(new ReadScope(spaceId)).ConfigureAwait(false);
+        given.Clear();
+        new KeySearch(transaction, spaceId, indexId).FillPage(keys, given, PageLength);
+        await WaitAcknowledgedAsync().ConfigureAwait(false);
+        return given.WrittenMemory;
+    }
+
     public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
     {
         int missing = new KeySearch(transaction, spaceId, indexId).FindMissingHere(keys.Span);

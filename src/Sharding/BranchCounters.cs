@@ -13,7 +13,8 @@ public sealed class BranchCounters
     internal void Count(BranchCall call, bool hasFailed, TimeSpan duration)
     {
         bool writes = call is BranchCall.Write or BranchCall.WriteAll;
-        if (writes || call is BranchCall.Get or BranchCall.Scan or BranchCall.Find or BranchCall.Continue or BranchCall.Run)
+        if (writes || call is BranchCall.Get or BranchCall.LookUp or BranchCall.Scan or BranchCall.Find or BranchCall.Continue
+            or BranchCall.Run)
         {
             Durations(writes, hasFailed).Observe(duration);
         }

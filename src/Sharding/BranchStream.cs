@@ -284,7 +284,9 @@ internal sealed class BranchStream(
                 await Running.DraftIndexAsync(body).ConfigureAwait(false);
                 return default;
             case BranchCall.FindMissing:
-                return new BranchReply(await FindMissing(body).ConfigureAwait(false), 0, 0, default);
+                return new BranchReply(await WithKeys(body, Running.FindMissingAsync).ConfigureAwait(false), 0, 0, default);
+            case BranchCall.LookUp:
+                return new BranchReply(0, 0, 0, await WithKeys(body, Running.LookUpAsync).ConfigureAwait(false));
             case BranchCall.Adopt:
                 return AdoptedStage.Encode(await Adopt(new MsgPackReader(body.Span)).ConfigureAwait(false));
             case BranchCall.ConfirmAdoption:
@@ -329,10 +331,10 @@ internal sealed class BranchStream(
         return Running.HoldAsync(reader.ReadInt64(), TimeSpan.FromMicroseconds(reader.ReadInt64()), ending.Token);
     }
 
-    private ValueTask<int> FindMissing(ReadOnlyMemory<byte> body)
+    private static ValueTask<T> WithKeys<T>(ReadOnlyMemory<byte> body, Func<uint, uint, ReadOnlyMemory<byte>, ValueTask<T>> call)
     {
         var reader = new MsgPackReader(body.Span);
-        return Running.FindMissingAsync(reader.ReadUInt32(), reader.ReadUInt32(), body[reader.Position..]);
+        return call(reader.ReadUInt32(), reader.ReadUInt32(), body[reader.Position..]);
     }
 
     private ValueTask<IReadOnlyList<AdoptedStage>> Adopt(MsgPackReader reader)

@@ -16,7 +16,7 @@ internal struct BranchTraffic
     /// <summary>Counts a request or a reply. Throws 53200, but only in calls that read, lock or write rows for a statement.</summary>
     public void Count(BranchCall call, int length, MemoryShare work)
     {
-        bool usesRows = call is BranchCall.Get or BranchCall.Scan or BranchCall.Continue or BranchCall.Run
+        bool usesRows = call is BranchCall.Get or BranchCall.LookUp or BranchCall.Scan or BranchCall.Continue or BranchCall.Run
             or BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll;
         if (usesRows && (bytes += length) > UncheckedBytes)
         {

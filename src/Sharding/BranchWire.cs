@@ -218,6 +218,9 @@ internal enum BranchCall : byte
     /// <summary>The number under which other branches can adopt the view. Since 0.3.0.</summary>
     ExportView = 69,
 
+    /// <summary>Space, index, then keys. The answer's bytes are a page (<see cref="KeySearch.FillPage"/>). Since 0.3.0.</summary>
+    LookUp = 70,
+
     /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
     Ask = 96,
 

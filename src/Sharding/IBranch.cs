@@ -211,6 +211,9 @@ public interface IBranch : IAsyncDisposable
     /// </summary>
     ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow);
 
+    /// <inheritdoc cref="KeySearch.FillPage"/>
+    ValueTask<ReadOnlyMemory<byte>> LookUpAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys);
+
     /// <inheritdoc cref="KeySearch.FindMissingHere"/>
     ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys);
 

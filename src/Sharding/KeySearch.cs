@@ -3,7 +3,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
-/// <summary>Looks up many keys of a unique index, with one request to each place.</summary>
+/// <summary>Looks up many keys of an index, with one request to each place.</summary>
 internal sealed class KeySearch(Transaction local, uint spaceId, uint indexId)
 {
     /// <summary>Returns the position of the first key that has no row in the statement's view, or -1.</summary>
@@ -20,6 +20,30 @@ internal sealed class KeySearch(Transaction local, uint spaceId, uint indexId)
         }
 
         return -1;
+    }
+
+    /// <summary>
+    /// Writes the rows of one key after the other, and a nil after each key's last row. It stops when the page has reached a length,
+    /// even within a key.
+    /// </summary>
+    /// <param name="keys">Leading parts of the index, one key after the other.</param>
+    public void FillPage(ReadOnlyMemory<byte> keys, MsgPackWriter page, int length)
+    {
+        foreach (Range key in RowPages.Split(keys.Span))
+        {
+            using IndexCursor rows = local.OpenCursor(spaceId, indexId, KeyRange.Prefix(keys[key]), descending: false);
+            while (rows.MoveNext())
+            {
+                if (page.Length >= length)
+                {
+                    return;
+                }
+
+                page.WriteRaw(rows.Current);
+            }
+
+            page.WriteNil();
+        }
     }
 
     /// <summary>As <see cref="FindMissingHere"/>, at all places. The home's own keys are looked up before the call returns.</summary>

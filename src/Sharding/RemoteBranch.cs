@@ -285,14 +285,14 @@ internal sealed class RemoteBranch : IBranch
         await CallAsync().ConfigureAwait(false);
     }
 
-    public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
+    public async ValueTask<ReadOnlyMemory<byte>> LookUpAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
     {
-        MsgPackWriter call = link.Open(BranchCall.FindMissing);
-        call.WriteUInt64(spaceId);
-        call.WriteUInt64(indexId);
-        call.WriteRaw(keys.Span);
-        return (int)(await CallAsync().ConfigureAwait(false)).First;
+        hasView = true;
+        return (await CallWithKeysAsync(BranchCall.LookUp, spaceId, indexId, keys).ConfigureAwait(false)).Bytes;
     }
+
+    public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
+        (int)(await CallWithKeysAsync(BranchCall.FindMissing, spaceId, indexId, keys).ConfigureAwait(false)).First;
 
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
@@ -415,6 +415,15 @@ internal sealed class RemoteBranch : IBranch
         call.WriteUInt64(scope.SpaceId);
         call.WriteInt64(scope.Bucket);
         return call;
+    }
+
+    private ValueTask<BranchReply> CallWithKeysAsync(BranchCall kind, uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
+    {
+        MsgPackWriter call = link.Open(kind);
+        call.WriteUInt64(spaceId);
+        call.WriteUInt64(indexId);
+        call.WriteRaw(keys.Span);
+        return CallAsync();
     }
 
     private async ValueTask<BranchReply> CallAsync(CancellationToken stop = default)

@@ -91,6 +91,11 @@ internal sealed class ShardedTransaction : IShardedTransaction
     public IndexCursor OpenCursor(SpreadTable table, uint indexId, in KeyRange range, bool descending) =>
         reads.OpenCursor(table, indexId, in range, descending);
 
+    public bool CanLookUp(SpreadTable table) => reads.CanLookUp(table);
+
+    public IKeyedRows LookUp(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        reads.LookUp(table, indexId, keys);
+
     public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
         reads.FindMissing(table, indexId, keys);
 

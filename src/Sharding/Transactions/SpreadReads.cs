@@ -55,15 +55,40 @@ internal sealed class SpreadReads(
         }
 
         var copy = new KeyRange(range.From.ToArray(), range.FromInclusive, range.To.ToArray(), range.ToInclusive);
-        List<IndexCursor> cursors = [.. Others(owners).Select(owner => new PlaceCursor(
-            views.PlaceOf(owner, needsView: true), (branch, _) => branch.ScanAsync(table.SpaceId, indexId, copy, descending),
-            MeterOf(owner), Statement.Cancel))];
+        List<IndexCursor> cursors = [.. Others(owners).Select(owner => ScanAt(owner, table.SpaceId, indexId, copy, descending))];
         if (owners.Contains(Here))
         {
             cursors.Add(Counted(local.OpenCursor(table.SpaceId, indexId, in range, descending)));
         }
 
         return cursors.Count == 1 ? cursors[0] : new PlacesCursor(local.OrderOf(table.SpaceId, indexId), cursors, descending);
+    }
+
+    public bool CanLookUp(SpreadTable table) => coordinator.Gate.IsUpgraded && Others(views.ReachOf(table).Owners).Any();
+
+    public IKeyedRows LookUp(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    {
+        TableReach seen = views.ReachOf(table);
+        string[] all = [.. seen.Owners];
+        return new KeyedRows(keys, local.OrderOf(table.SpaceId, indexId), OwnersOfKey, Ask);
+
+        string[] OwnersOfKey(ReadOnlyMemory<byte> key) => BucketOf(table, indexId, key.Span) is not { } bucket ? all
+            : seen.Map.OwnerOf(bucket) is var owner && seen.Owners.Contains(owner) ? [owner]
+            : [];
+
+        Func<KeyRange, IndexCursor> Ask(string owner, ReadOnlyMemory<byte>[] share)
+        {
+            if (owner == Here)
+            {
+                return range => Counted(local.OpenCursor(table.SpaceId, indexId, in range, descending: false));
+            }
+
+            var pages = new KeyPages(
+                share, Statement, rest => CopyAsync(owner, needsView: true, branch => branch.LookUpAsync(table.SpaceId, indexId, rest)));
+            return range => pages.TryOpenNext() is { } rows
+                ? MeterOf(owner)?.Count(rows) ?? rows
+                : ScanAt(owner, table.SpaceId, indexId, range, descending: false);
+        }
     }
 
     public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
@@ -164,26 +189,43 @@ internal sealed class SpreadReads(
         return !tuple.IsEmpty;
     }
 
-    private Task<byte[]> RowAtAsync(string owner, uint spaceId, uint indexId, byte[] key, bool isLatest)
+    private async Task<byte[]> RowAtAsync(string owner, uint spaceId, uint indexId, byte[] key, bool isLatest)
     {
         PlaceMeter? meter = MeterOf(owner);
-        return views.PlaceOf(owner, needsView: !isLatest).AskAsync(async branch =>
-        {
-            ValueTask<ReadOnlyMemory<byte>> Get() => branch.GetAsync(spaceId, indexId, key, isLatest);
-            byte[] row = (await (meter?.MeasureAsync(Get) ?? Get()).ConfigureAwait(false)).ToArray();
-            (row.Length > 0 ? meter : null)?.CountRow(row.Length);
-            return row;
-        });
+        byte[] row = await CopyAsync(owner, needsView: !isLatest, branch => branch.GetAsync(spaceId, indexId, key, isLatest))
+            .ConfigureAwait(false);
+        (row.Length > 0 ? meter : null)?.CountRow(row.Length);
+        return row;
     }
 
-    /// <summary>The bucket of a full key of an index. Null when the index lacks a part of the distribution key.</summary>
+    /// <summary>Makes a call, measures its time, and copies its answer.</summary>
+    private Task<byte[]> CopyAsync(string owner, bool needsView, Func<IBranch, ValueTask<ReadOnlyMemory<byte>>> call)
+    {
+        PlaceMeter? meter = MeterOf(owner);
+        return views.PlaceOf(owner, needsView).AskAsync(async branch =>
+            (await (meter?.MeasureAsync(() => call(branch)) ?? call(branch)).ConfigureAwait(false)).ToArray());
+    }
+
+    private PlaceCursor ScanAt(string owner, uint spaceId, uint indexId, KeyRange range, bool descending) => new(
+        views.PlaceOf(owner, needsView: true), (branch, _) => branch.ScanAsync(spaceId, indexId, range, descending), MeterOf(owner),
+        Statement.Cancel);
+
+    /// <summary>The bucket of a key of an index. Null when the key lacks a part of the distribution key.</summary>
     private int? BucketOf(SpreadTable table, uint indexId, ReadOnlySpan<byte> key)
     {
-        if (indexId == 0)
+        IReadOnlyList<int>? positions = indexId == 0 ? table.KeyInPrimary : PositionsIn(table, indexId);
+        int given = new MsgPackReader(key).ReadArrayHead();
+        for (int i = 0; i < positions?.Count; i++)
         {
-            return BucketHash.Of(key, table.KeyInPrimary, table.BucketCount);
+            positions = positions[i] < given ? positions : null;
         }
 
+        return positions is null ? null : BucketHash.Of(key, positions, table.BucketCount);
+    }
+
+    /// <inheritdoc cref="SpreadTable.KeyInIndex"/>
+    private int[]? PositionsIn(SpreadTable table, uint indexId)
+    {
         if (!Statement.KeyPositions.TryGetValue((table.SpaceId, indexId), out int[]? positions))
         {
             IEnumerable<KeyPart> parts = local.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? [];
@@ -191,7 +233,7 @@ internal sealed class SpreadReads(
             Statement.KeyPositions.Add((table.SpaceId, indexId), positions);
         }
 
-        return positions is null ? null : BucketHash.Of(key, positions, table.BucketCount);
+        return positions;
     }
 
     private IndexCursor Counted(IndexCursor localRows) => MeterOf(Here)?.Count(localRows) ?? localRows;

@@ -205,6 +205,13 @@ public interface IShardedTransaction : IDisposable
     /// <param name="isMove">Those who wait for the row are not told that it was deleted.</param>
     WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false);
 
+    /// <summary>True when the statement may read the table at other replicasets, and all members know <see cref="LookUp"/>.</summary>
+    bool CanLookUp(SpreadTable table);
+
+    /// <summary>Finds the rows of many keys in the statement's views.</summary>
+    /// <param name="keys">The same leading parts of the index in each.</param>
+    IKeyedRows LookUp(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);
+
     /// <summary>Returns the position of the first key of a unique index that has no row in the statement's views, or -1.</summary>
     int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);
 

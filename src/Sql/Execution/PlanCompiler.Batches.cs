@@ -27,7 +27,8 @@ internal sealed partial class PlanCompiler
         HashJoinNode join when ReferenceEquals(join.Right, input) => Demand.All,
         null or FilterNode or ProjectNode or DistinctNode or DistinctOnNode or AppendNode or AggregateNode or HashJoinNode or IndexLookupJoinNode => reader.Demand,
         NestedLoopJoinNode join when ReferenceEquals(join.Left, input) => reader.Demand,
-        PartitionScanNode { Order.Count: 0 } => reader.Demand,
+        PartitionScanNode { Order.Count: 0 } or SetOperationNode => reader.Demand,
+        TogetherNode together when ReferenceEquals(together.Apart, input) => reader.Demand,
         WithNode with when ReferenceEquals(with.Body, input) => reader.Demand,
         _ => Demand.Few,
     };

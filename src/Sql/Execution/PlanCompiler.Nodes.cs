@@ -306,7 +306,10 @@ internal sealed partial class PlanCompiler
         CompiledNode left = Node(join.Left);
         var shape = new IndexLookupShape(
             join.Kind, Scan(join.Table, join.Index.Storage.Id, join.Ordinals, null), Key(join.Table, join.Index, join.Key),
-            join.Index.IsUnique && join.Key.Count == join.Index.Parts.Count, Optional(join.Condition), left.Width);
+            join.Index.IsUnique && join.Key.Count == join.Index.Parts.Count, Optional(join.Condition), left.Width)
+        {
+            MayReadAhead = reader.Demand != Demand.Few && !scope.IsVolatile,
+        };
         return context => new IndexLookupSource(shape, left.Open(context), context);
     }
 

@@ -59,6 +59,28 @@ public sealed class RemoteBranchTests
         await TakeAllAsync(await BeginAsync(owners), owner);
     }
 
+    [Fact]
+    public async Task A_lookup_answers_keys_in_their_order_until_its_page_is_full()
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch branch = await BeginAsync(owners);
+        byte[] rows = [.. Keys(1, 20_000).SelectMany(key => TestTables.Tuple(key, key * 1_000_000))];
+        await branch.WriteAllAsync(BranchWrite.Insert, TestOwner.Table, rows);
+        await branch.EndStatementAsync(takesBack: false);
+        await branch.BeginStatementAsync(opensView: false, CancellationToken.None);
+        const byte Nil = 0xc0;
+        byte[] few = [.. TestTables.Tuple(7), .. TestTables.Tuple(0), .. TestTables.Tuple(2)];
+        byte[] all = [.. Keys(1, 20_000).SelectMany(key => TestTables.Tuple(key))];
+
+        byte[] found = (await branch.LookUpAsync(TestOwner.Table, 0, few)).ToArray();
+        byte[] page = (await branch.LookUpAsync(TestOwner.Table, 0, all)).ToArray();
+
+        Assert.Equal([.. TestTables.Tuple(7, 7_000_000), Nil, Nil, .. TestTables.Tuple(2, 2_000_000), Nil], found);
+        Assert.InRange(page.Length, 1000, rows.Length - 1);
+        Assert.Equal(Keys(1, 20_000).SelectMany(key => TestTables.Tuple(key, key * 1_000_000).Append(Nil)).Take(page.Length), page);
+    }
+
     /// <summary>Rows that move, in pages; a key without a row is passed over.</summary>
     private static async Task TakeAllAsync(IBranch branch, TestOwner owner)
     {

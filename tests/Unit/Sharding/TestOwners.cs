@@ -282,6 +282,9 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow) => CallAsync("draft", () => branch.DraftIndexAsync(indexRow));
 
+    public ValueTask<ReadOnlyMemory<byte>> LookUpAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
+        CallAsync("look up", () => branch.LookUpAsync(spaceId, indexId, keys));
+
     public ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
         CallAsync("missing", () => branch.FindMissingAsync(spaceId, indexId, keys));
 

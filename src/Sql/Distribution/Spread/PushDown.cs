@@ -227,7 +227,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         {
             HashJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
             NestedLoopJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
-            IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for each row"),
+            IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for the keys"),
             AppendNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered))] },
             PartitionScanNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered || n.Order.Count > 0))] },
             SetOperationNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, false) },

@@ -517,7 +517,11 @@ internal sealed class NestedLoopSource : RowSource
 }
 
 /// <summary>What index lookup joins are made of.</summary>
-internal sealed record IndexLookupShape(JoinKind Kind, ScanShape Scan, KeyShape Key, bool IsPoint, Evaluator? Condition, int LeftWidth);
+internal sealed record IndexLookupShape(JoinKind Kind, ScanShape Scan, KeyShape Key, bool IsPoint, Evaluator? Condition, int LeftWidth)
+{
+    /// <summary>True when left rows may be computed before they are asked for.</summary>
+    public bool MayReadAhead { get; init; }
+}
 
 /// <summary>For each left row the rows of a table by an index.</summary>
 internal sealed class IndexLookupSource : RowSource
@@ -537,7 +541,9 @@ internal sealed class IndexLookupSource : RowSource
         : base(shape.Kind is JoinKind.Semi or JoinKind.Anti ? shape.LeftWidth : shape.LeftWidth + shape.Scan.Width)
     {
         this.shape = shape;
-        this.left = left;
+        this.left = context.Spread?.Find(shape.Scan.SpaceId) is { } table && context.Spread.Transaction.CanLookUp(table)
+            ? new LookupBatches(shape, left, table, context)
+            : left;
         this.context = context;
         pair = new Datum[shape.LeftWidth + shape.Scan.Width];
         found = new Datum[shape.Scan.Width];
@@ -571,6 +577,12 @@ internal sealed class IndexLookupSource : RowSource
         inLeft = true;
         matched = false;
         Row = pair;
+        if (left is LookupBatches batches)
+        {
+            cursor = batches.OpenPartners();
+            return;
+        }
+
         if (!shape.Key.TryWrite(pair, writer, context))
         {
             return;

@@ -212,6 +212,11 @@ internal sealed class HomeShards(Database database) : IShards
 
         public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove) => Use(table, false).Delete(table.SpaceId, primaryKey);
 
+        public bool CanLookUp(SpreadTable table) => false;
+
+        public IKeyedRows LookUp(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+            throw new NotSupportedException();
+
         public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
             keys.ToList().FindIndex(key => !TryGet(table, indexId, key.Span, out _));
 
