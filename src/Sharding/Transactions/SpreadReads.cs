@@ -70,10 +70,13 @@ internal sealed class SpreadReads(
     {
         TableReach seen = views.ReachOf(table);
         string[] all = [.. seen.Owners];
+        int parts = new MsgPackReader(keys[0].Span).ReadArrayHead();
+        IReadOnlyList<int>? positions = PositionsIn(table, indexId);
+        bool hasDistributionKey = positions?.All(position => position < parts) == true;
         return new KeyedRows(keys, local.OrderOf(table.SpaceId, indexId), OwnersOfKey, Ask);
 
-        string[] OwnersOfKey(ReadOnlyMemory<byte> key) => BucketOf(table, indexId, key.Span) is not { } bucket ? all
-            : seen.Map.OwnerOf(bucket) is var owner && seen.Owners.Contains(owner) ? [owner]
+        string[] OwnersOfKey(ReadOnlyMemory<byte> key) => !hasDistributionKey ? all
+            : seen.Map.OwnerOf(BucketHash.Of(key.Span, positions!, table.BucketCount)) is var owner && seen.Owners.Contains(owner) ? [owner]
             : [];
 
         Func<KeyRange, IndexCursor> Ask(string owner, ReadOnlyMemory<byte>[] share)
@@ -210,22 +213,18 @@ internal sealed class SpreadReads(
         views.PlaceOf(owner, needsView: true), (branch, _) => branch.ScanAsync(spaceId, indexId, range, descending), MeterOf(owner),
         Statement.Cancel);
 
-    /// <summary>The bucket of a key of an index. Null when the key lacks a part of the distribution key.</summary>
-    private int? BucketOf(SpreadTable table, uint indexId, ReadOnlySpan<byte> key)
-    {
-        IReadOnlyList<int>? positions = indexId == 0 ? table.KeyInPrimary : PositionsIn(table, indexId);
-        int given = new MsgPackReader(key).ReadArrayHead();
-        for (int i = 0; i < positions?.Count; i++)
-        {
-            positions = positions[i] < given ? positions : null;
-        }
-
-        return positions is null ? null : BucketHash.Of(key, positions, table.BucketCount);
-    }
+    /// <summary>The bucket of a full key of an index. Null when the index lacks a part of the distribution key.</summary>
+    private int? BucketOf(SpreadTable table, uint indexId, ReadOnlySpan<byte> key) =>
+        PositionsIn(table, indexId) is { } positions ? BucketHash.Of(key, positions, table.BucketCount) : null;
 
     /// <inheritdoc cref="SpreadTable.KeyInIndex"/>
-    private int[]? PositionsIn(SpreadTable table, uint indexId)
+    private IReadOnlyList<int>? PositionsIn(SpreadTable table, uint indexId)
     {
+        if (indexId == 0)
+        {
+            return table.KeyInPrimary;
+        }
+
         if (!Statement.KeyPositions.TryGetValue((table.SpaceId, indexId), out int[]? positions))
         {
             IEnumerable<KeyPart> parts = local.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? [];

@@ -209,7 +209,7 @@ public interface IShardedTransaction : IDisposable
     bool CanLookUp(SpreadTable table);
 
     /// <summary>Finds the rows of many keys in the statement's views.</summary>
-    /// <param name="keys">The same leading parts of the index in each.</param>
+    /// <param name="keys">At least one. Each has the same leading parts of the index.</param>
     IKeyedRows LookUp(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);
 
     /// <summary>Returns the position of the first key of a unique index that has no row in the statement's views, or -1.</summary>

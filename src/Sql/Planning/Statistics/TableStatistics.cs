@@ -12,7 +12,10 @@ namespace Picodata.Sql;
 /// <param name="shards">Null where only the rows here count.</param>
 internal sealed class TableStatistics(Database database, TableDef table, IShards? shards)
 {
-    private const int SampleRows = 2000, LeastRows = 20, LeastChanges = 20, LongestText = 64;
+    /// <summary>Fewer rows are no sample.</summary>
+    public const int LeastRows = 20;
+
+    private const int SampleRows = 2000, LeastChanges = 20, LongestText = 64;
 
     /// <summary>Bytes of rows that are decoded for one column at most.</summary>
     private const int SampleBytes = 8 << 20;

@@ -233,10 +233,10 @@ internal sealed class SpreadStatements(
     /// </summary>
     public long RowsOf(uint space)
     {
-        const long LeastSample = 20, RowsWithoutSample = 100;
+        const long RowsWithoutSample = 100;
         IShards? shards = engine.Options.Shards;
         long here = engine.Database.Statistics(space).Rows, all = here + (shards?.EstimateRows(space) ?? 0);
-        bool lacksSample = here < LeastSample && shards?.IsSpread(space) == true && shards.SampleOf(space) is null;
+        bool lacksSample = here < TableStatistics.LeastRows && shards?.IsSpread(space) == true && shards.SampleOf(space) is null;
         return lacksSample ? Math.Max(all, RowsWithoutSample) : all;
     }
 

@@ -136,9 +136,7 @@ public sealed class LookupJoinTests
     /// <summary>Compares a lookup join with that of one replicaset, and returns the number of its calls to owners.</summary>
     private static async Task<int> CountCallsAsync(SpreadTwins twins, string sql)
     {
-        await twins.Spread.RunAsync("begin");
         string plan = await twins.Spread.RunAsync($"explain analyze {sql}");
-        await twins.Spread.RunAsync("rollback");
         Assert.True(plan.Contains("asked for the keys", StringComparison.Ordinal), plan);
         twins.Places.Calls.Clear();
         Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
