@@ -5,7 +5,7 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>The lease and the prepared parts as one direct statement has found them. Used by one thread at a time.</summary>
-internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuckets.Look atStart) : IDirectTicket
+internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuckets.Look prepared) : IDirectTicket
 {
     /// <summary>The lease is not renewed while a direct commit is applied. The home commits larger transactions.</summary>
     public const int MostWrites = 250_000;
@@ -19,11 +19,15 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// <summary>Null without a lease, and while new definitions are on their way.</summary>
     private readonly LeasePeriod? period = rows.Lease.Left(view) > TimeSpan.Zero && view.Allows(0, writes: false) ? view.Period : null;
 
+    /// <summary>A sealed ticket drops this record when it has become long.</summary>
+    private volatile PreparedBuckets.Look atStart = prepared;
+
     /// <summary>Most statements have one bucket of one table.</summary>
     private ReadScope? admitted;
     private HashSet<ReadScope>? further;
     private volatile uint[] readCopies = [];
     private bool isTooLarge;
+    private volatile bool isSealed;
 
     public IDirectRows Rows => rows;
 
@@ -33,7 +37,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     public long? Version => period?.Version;
 
     /// <summary>What was prepared or announced meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-    public bool Holds => MayHold && further?.Any(atStart.IsOutdatedIn) != true;
+    public bool Holds => MayHold && (isSealed || further?.Any(atStart.IsOutdatedIn) != true);
 
     /// <summary>Null until the statement needs more than the rows that this ticket admits.</summary>
     public CoordinatedStatement? Coordinated { get; private set; }
@@ -56,7 +60,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     private OwnerReign Reign => rows.Reign;
 
     /// <summary>The part of <see cref="Holds"/> that another thread may ask.</summary>
-    private bool MayHold => period is not null && !MayMissMove && rows.Lease.Lasts(period)
+    private bool MayHold => isSealed ? rows.Lease.Holds(period!.Lease)
+        : period is not null && !MayMissMove && rows.Lease.Lasts(period)
         && (readCopies is [] || !Array.Exists(readCopies, WasAnnounced)) && (admitted is not { } first || !atStart.IsOutdatedIn(first));
 
     /// <summary>
@@ -69,10 +74,31 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 #endif
         (Coordinated is not null || Snapshot is not null) && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
 
-    public HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) =>
-        Reign.Buckets.Now.Last.Number - atStart.Last.Number > MostPrepared || !MayHold || MeetsClaim(local) ? HomeReason.Unavailable
-        : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
-        : null;
+    public void Seal() => isSealed = Snapshot is null && (
+#if PLANTED_BUGS
+        (PlantedBugs.SealsFailedTicket && period is not null) ||
+#endif
+        Holds);
+
+    public void Unseal()
+    {
+#if PLANTED_BUGS
+        if (PlantedBugs.KeepsSeal)
+        {
+            return;
+        }
+#endif
+        isSealed = false;
+    }
+
+    public HomeReason? ObstacleAfter(TimeSpan age, Transaction? local)
+    {
+        bool keepsTooMuch = Reign.Buckets.Now.Last.Number - atStart.Last.Number > MostPrepared;
+        atStart = keepsTooMuch ? PreparedBuckets.Look.Forgotten : atStart;
+        return (keepsTooMuch && !isSealed) || !MayHold || MeetsClaim(local) ? HomeReason.Unavailable
+            : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
+            : null;
+    }
 
     public IShardedTransaction Coordinate(Transaction local, Guid block, BlockPart[] known) =>
         (Coordinated = new CoordinatedStatement(rows, this, local, block, known)).Rows;

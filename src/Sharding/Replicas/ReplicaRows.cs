@@ -85,6 +85,15 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
         public bool HasCopy(uint spaceId, bool locksKeys) => !locksKeys;
 
+        /// <summary>Only a move of buckets fails this ticket, so it needs no seal.</summary>
+        public void Seal()
+        {
+        }
+
+        public void Unseal()
+        {
+        }
+
         public Task? WaitForChanges(uint[] spaces) => null;
 
         public Task? WaitForPrepared(uint[] spaces, int bucket) => null;

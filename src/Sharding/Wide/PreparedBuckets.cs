@@ -127,6 +127,10 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         /// <summary>It has none, and is never outdated.</summary>
         public static Look None { get; } = new(new Link(new Entry([]), 0), ImmutableDictionary<Guid, Entry>.Empty);
 
+        /// <summary>It takes the place of one that was dropped, so it admits no bucket and is outdated in all.</summary>
+        public static Look Forgotten { get; } = new(
+            new Link(new Entry([]), 0) { Next = new Link(new Entry(null), 1) }, None.Open.Add(Guid.Empty, new Entry(null)));
+
         /// <summary>One is the home's, from an earlier reign here. It has lost the locks of the rows that it did not write.</summary>
         public bool HasLostLocks => Open.Values.Any(entry => entry.WritesAnywhere);
 

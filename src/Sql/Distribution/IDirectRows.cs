@@ -95,6 +95,15 @@ public interface IDirectTicket
     /// <summary>True while the home locks any table here.</summary>
     bool HasTableClaims => false;
 
+    /// <summary>
+    /// Call this when all views of a query are open, if it only reads these and is the first of its round. A ticket that has held until
+    /// now then needs only its lease. Later changes cannot reach the views.
+    /// </summary>
+    void Seal();
+
+    /// <summary>Call this before the round does anything after a sealed query. All changes since the ticket's start count again.</summary>
+    void Unseal();
+
     /// <summary>Why a running or waiting statement has to be taken back; null when it may go on. Any thread may ask.</summary>
     /// <param name="local">Null before it has used rows.</param>
     HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) => null;

@@ -185,6 +185,11 @@ internal sealed class OwnerSessions(Database database, Func<IDirectRows?> direct
                 return false;
             }
 
+            if (!transaction.HasWrites)
+            {
+                ticket.Seal();
+            }
+
             transaction.EndStatement();
             long read = transaction.ReadLsn;
             await SpreadBank.PauseAsync();

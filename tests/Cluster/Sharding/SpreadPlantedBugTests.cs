@@ -45,6 +45,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.PreparesLocksInMemory)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.RepeatsFailedBatch)] = new FailedBatchTests().A_failed_batch_does_not_meet_its_own_rows,
         [nameof(PlantedBugs.MissesMoveElsewhere)] = new OwnerCoordinatorTests().A_coordinator_does_not_read_by_its_old_map,
+        [nameof(PlantedBugs.SealsFailedTicket)] = new OwnerCoordinatorTests().A_coordinator_does_not_read_by_its_old_map,
+        [nameof(PlantedBugs.KeepsSeal)] = new SealedQueryTests().The_next_statement_of_its_round_notices_the_change,
         [nameof(PlantedBugs.DecidesWithoutBuckets)] = new OwnerCoordinatorTests().An_owner_without_buckets_decides_nothing,
         [nameof(PlantedBugs.ReadsOwnRowsPastParts)] =
             new OwnerCoordinatorTests().A_coordinator_does_not_miss_a_decided_part_of_its_own_rows,

@@ -10,6 +10,9 @@ internal sealed record SpreadStep(IReadOnlyList<ShardAccess> Accesses, bool Writ
     /// <summary>Awaited after the ticket is taken, and before the views are opened.</summary>
     public Func<Task> BeforeViews { get; init; } = SpreadBank.PauseAsync;
 
+    /// <summary>Awaited between the views and the body of a query.</summary>
+    public Func<Task> AfterSeal { get; init; } = SpreadBank.PauseAsync;
+
     /// <summary>Awaited after the body.</summary>
     public Func<Task> BeforeEnd { get; init; } = SpreadBank.PauseAsync;
 
@@ -35,6 +38,12 @@ internal sealed record SpreadStep(IReadOnlyList<ShardAccess> Accesses, bool Writ
             {
                 await BeforeViews();
                 await rows.BeginStatementAsync(Accesses, readsHome: false, limit);
+                if (!Writes)
+                {
+                    ticket.Seal();
+                    await AfterSeal();
+                }
+
                 isDone = Body(rows).Outcome == WriteOutcome.Done;
             }
         }

@@ -149,6 +149,12 @@ internal static class PlantedBugs
     /// <summary>The home lends a cut whose holds have not all stood.</summary>
     public static bool LendsVoidCut { get; set; }
 
+    /// <summary>A query seals a ticket that has failed before its views were open.</summary>
+    public static bool SealsFailedTicket { get; set; }
+
+    /// <summary>The seal of a query also covers the later statements of its round.</summary>
+    public static bool KeepsSeal { get; set; }
+
     /// <summary>An owner that coordinates trusts its map although a new one is announced.</summary>
     public static bool MissesMoveElsewhere { get; set; }
 

@@ -12,7 +12,7 @@ namespace Picodata.Sql;
 internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal) : ISpreadAccess
 {
     private Run? running;
-    private bool hasRunPlan;
+    private int plansRun;
 
     /// <summary>True until a round that was placed without a key has used spread rows.</summary>
     private bool mayTravel;
@@ -34,12 +34,16 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
     public void End()
     {
-        (running, hasRunPlan) = (null, false);
+        (running, plansRun) = (null, 0);
         Draws.End();
     }
 
     /// <summary>Requires that the rights are as current as those of a statement. Without a ticket they may be of any age.</summary>
-    public void AdmitRoleChange() => refusal.Require(running?.Ticket is not null, HomeReason.Command);
+    public void AdmitRoleChange()
+    {
+        refusal.Require(running?.Ticket is not null, HomeReason.Command);
+        Ticket.Unseal();
+    }
 
     /// <summary>Takes the snapshot of a REPEATABLE READ block at its first query. The transaction must be open.</summary>
     public ValueTask FixMomentAsync(CancellationToken cancel) => round.LacksSnapshot ? round.TakeSnapshotAsync(cancel) : default;
@@ -52,6 +56,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     public void Admit(CachedPlan plan, bool isNested)
     {
         Run run = running!.Value;
+        run.Ticket?.Unseal();
         refusal.Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
         refusal.Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
         refusal.Require(!plan.Keyed.UsesHomeTables || run.Ticket?.Rows.IsHome == true, HomeReason.HomeTable);
@@ -59,7 +64,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         // A replica may get new definitions after the statement's columns were described.
         bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
         refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
-        if (!plan.IsBrief || (hasRunPlan && !isNested))
+        if (!plan.IsBrief || (plansRun > 0 && !isNested))
         {
             run.Watch.Start();
         }
@@ -70,8 +75,18 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             run.Watch.Limit();
         }
 
-        hasRunPlan = true;
+        plansRun++;
         Draws.BeginStatement();
+    }
+
+    /// <summary>Call this when a plan has begun at all places. A long query is not repeated for changes that it cannot see.</summary>
+    public void NoteBegun(CachedPlan plan, Transaction local, bool isNested)
+    {
+        if (plan is { IsBrief: false, CallsRoutines: false, Keyed: { Writes: false, Draws: false } } && plansRun == 1 && !isNested)
+        {
+            local.OpenView();
+            Ticket.Seal();
+        }
     }
 
     /// <summary>Requires that a query has all its rows here. It reads the newest ones, so the round's branches cannot serve it.</summary>

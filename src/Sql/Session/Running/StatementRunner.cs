@@ -348,7 +348,8 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            direct?.Admit(plan, isNested: frame.Call is not null || planned.IsOfKey);
+            bool isNested = frame.Call is not null || planned.IsOfKey;
+            direct?.Admit(plan, isNested);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -369,6 +370,7 @@ internal sealed class StatementRunner(
                 continue;
             }
 
+            direct?.NoteBegun(plan, current, isNested);
             clock.Runs(plan.Plan.IsWrite || plan.Bound.HasWritingCtes, isLocal: context.Spread is null);
             PrepareCalls(plan, context);
             await (direct is not null && plan.Keyed!.Draws ? PrepareDrawsAsync(plan.Keyed) : default).ConfigureAwait(false);

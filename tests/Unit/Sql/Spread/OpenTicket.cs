@@ -24,6 +24,12 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
 
     public HomeReason? Obstacle { get; init; }
 
+    public bool IsSealed { get; private set; }
+
+    public void Seal() => IsSealed = true;
+
+    public void Unseal() => IsSealed = false;
+
     public HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) => Obstacle;
 
     public bool Has(SpreadTable table, bool writes) => true;

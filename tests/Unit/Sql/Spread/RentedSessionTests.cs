@@ -11,6 +11,7 @@ namespace Picodata.Unit.Sql.Spread;
 public sealed class RentedSessionTests : IAsyncLifetime
 {
     private const string Add = "update t set n = n + 1 where id = 1";
+    private const string Long = "select sum(g) from t, generate_series(1, 9) g where id = 1";
 
     private static readonly byte[] Profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
@@ -57,6 +58,23 @@ public sealed class RentedSessionTests : IAsyncLifetime
         var output = new TextOutput(places.Bench.Session());
         await RunAsync("select n from t where id = 1", null, new OpenTicket(), output: output);
         Assert.Contains($"\n{stored}\n", output.Take());
+    }
+
+    [Theory]
+    [InlineData(Long, true)]
+    [InlineData($"{Long}; show work_mem", true)]
+    [InlineData($"{Long}; {Long}", false)]
+    [InlineData($"{Long}; {Add}", false)]
+    [InlineData($"{Add}; {Long}", false)]
+    [InlineData("select g from t, generate_series(1, 9) g where id = 1 for update of t", false)]
+    [InlineData($"do 'begin perform from ({Long}) q; end'", false)]
+    public async Task Only_a_query_that_is_alone_in_its_round_leaves_the_ticket_sealed(string script, bool isSealed)
+    {
+        var ticket = new OpenTicket();
+
+        RoundOutcome outcome = await RunAsync(script, null, ticket);
+
+        Assert.Equal((null, isSealed), (outcome.Refusal, ticket.IsSealed));
     }
 
     [Theory]
