@@ -182,16 +182,16 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public bool SpreadsTier(string tier) => environment.Tiers.PlacesIn(tier)?.Any(range => range.Owner != Home) ?? true;
 
     /// <inheritdoc/>
-    /// <remarks>Buckets have about as many rows each.</remarks>
-    public long EstimateRows(uint spaceId)
+    public long? EstimateRows(uint spaceId)
     {
-        if (!IsSpread(spaceId) || Maps.Last(spaceId) is not { } map)
+        if (!IsSpread(spaceId))
+            return null;
+        if (Maps.Last(spaceId) is not { } map)
             return 0;
-        int atHome = map.CountOf(Home);
-        if (atHome == 0)
+        if (map.RowsBeside(Home, Database.Statistics(spaceId).Rows) is not { } rows)
             return samples.EstimateRows(spaceId, map);
         samples.Forget(spaceId);
-        return Database.Statistics(spaceId).Rows * (map.BucketCount - atHome) / atHome;
+        return rows;
     }
 
     /// <inheritdoc/>

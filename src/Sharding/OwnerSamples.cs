@@ -38,7 +38,7 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         return Volatile.Read(ref known.Rows);
     }
 
-    /// <inheritdoc cref="Sql.IShards.SampleOf"/>
+    /// <inheritdoc cref="Sql.ISpreadSizes.SampleOf"/>
     public IReadOnlyList<byte[]>? Of(uint spaceId) =>
         tables.TryGetValue(spaceId, out Known? known) && known.Sample is { } sample && ReferenceEquals(sample.Definition, coordinator.Database.Schema.Space(spaceId)) ? sample.Tuples : null;
 

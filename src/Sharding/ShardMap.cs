@@ -99,7 +99,10 @@ internal sealed class ShardMap
         access.Bucket == SpreadTable.AllBuckets ? owners : [OwnerOf(access.Bucket)];
 
     /// <summary>Buckets of a replicaset.</summary>
-    public int CountOf(string owner) => Array.IndexOf(owners, owner) is var place and >= 0 ? ownerOf.Count(of => of == place) : 0;
+    public int CountOf(string owner) => Array.IndexOf(owners, owner) is var place and >= 0 ? ownerOf.AsSpan().Count((ushort)place) : 0;
+
+    /// <summary>Estimates the rows of all other replicasets from those of one. Null when that one has no buckets.</summary>
+    public long? RowsBeside(string owner, long rows) => CountOf(owner) is > 0 and var own ? rows * (BucketCount - own) / own : null;
 
     /// <summary>The same as a list, in order.</summary>
     public IReadOnlyList<int> BucketsOf(string owner) => [.. Enumerable.Range(1, BucketCount).Where(bucket => OwnerOf(bucket) == owner)];

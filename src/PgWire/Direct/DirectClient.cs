@@ -218,7 +218,7 @@ internal sealed class DirectClient : IDisposable
         }
 
         bool maySendLong = HandsOverWhileSending || !(InBlock || route.BeginsBlock);
-        if (route.Backoff is { MayBeLarge: true } && maySendLong && (hasRoom = direct.LargeAnswers.TryTake()))
+        if (route.MayBeLarge && maySendLong && (hasRoom = direct.LargeAnswers.TryTake()))
         {
             route = route with { Request = route.Request with { MayBeLarge = true } };
         }

@@ -18,6 +18,9 @@ internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Re
     public DirectBackoff? Backoff { get; init; }
 
     public bool BeginsBlock { get; init; }
+
+    /// <summary>True when the round should have room for a large answer.</summary>
+    public bool MayBeLarge { get; init; }
 }
 
 /// <summary>
@@ -41,14 +44,6 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 if ((await keys.AddAsync(step.Text, name).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
                 {
                     return new RoundRoute(request, refusal);
-                }
-            }
-
-            foreach (DirectStatement statement in keys.Found)
-            {
-                if (statement.Unkeyed is [var access, ..] && places.CoordinatorOf(access.Table.Tier) is null)
-                {
-                    return new RoundRoute(request, HomeReason.NoKey);
                 }
             }
 
@@ -88,7 +83,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
             RoundRoute route = RouteOf(keys, request, round, out DirectStatement? first);
             DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
-            return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff };
+            bool mayBeLarge = backoff is { MayBeLarge: true } || keys.Found.Exists(static statement => statement.MayBeLarge);
+            return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff, MayBeLarge = mayBeLarge };
         }
         catch (Exception failure)
         {
@@ -162,21 +158,19 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             }
 
             int? its = keys.BucketOf(statement);
-            IReadOnlyList<ShardAccess> several = its is not null || statement is { DrawsKey: true, Drawn: null }
-                ? []
-                : keys.AccessesOf(statement);
-            DirectOwner? found = its is { } only ? OwnerOf(keys, statement.Tables[0], only, commits) : OwnerOf(keys, several, commits);
-            refusal ??= found is not null ? null
-                : its is null && (several.Count == 0 || several.Any(access => access.IsUnkeyed)) ? HomeReason.NoKey
-                : HomeReason.HomeBucket;
-
+            DirectOwner? found = its is null && keys.AccessesOf(statement) is [_, ..] several
+                ? several.Select(access => OwnerOf(keys, access.Table, access.Bucket, commits))
+                    .Aggregate((one, next) => Choose(one, next, commits))
+                : OwnerOf(keys, statement.Tables[0], its ?? SpreadTable.AllBuckets, commits);
+            refusal ??= found is null ? HomeReason.HomeBucket : null;
             isWide |= its is null || (lead is not null && found != owner);
             DirectOwner? chosen = lead is null ? found : Choose(owner, found, commits);
             (lead, owner, bucket) = lead is null || chosen != owner ? (statement, chosen, its) : (lead, owner, bucket);
         }
 
-        // The home would decide this commit anyway, and its session needs fewer messages for it than joined parts do.
-        refusal ??= commits && isWide && owner is { IsHome: true } ? HomeReason.HomeBucket : null;
+        // The home would coordinate this anyway. Its session needs fewer messages than joined parts do, and has no limits.
+        bool suitsSession = commits || (!inBlock && keys.Found.Exists(static statement => statement.IsUnkeyed));
+        refusal ??= isWide && suitsSession && owner is { IsHome: true } ? HomeReason.HomeBucket : null;
         if (lead is null)
         {
             lead = keys.Found.Find(statement => statement.MayUseRows) ?? keys.Found.FirstOrDefault();
@@ -218,11 +212,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         : places.Nearest is { IsHere: true } here ? here
         : LastOwnerOf(block) ?? places.Nearest;
 
-    /// <summary>Null when one of the buckets has no known owner.</summary>
-    private DirectOwner? OwnerOf(KeyFinder keys, IReadOnlyList<ShardAccess> accesses, bool commits) => accesses.Count == 0 ? null
-        : accesses.Select(access => OwnerOf(keys, access.Table, access.Bucket, commits))
-            .Aggregate((chosen, next) => Choose(chosen, next, commits));
-
+    /// <summary>Null when the bucket has no known owner.</summary>
     private DirectOwner? OwnerOf(KeyFinder keys, SpreadTable table, int bucket, bool commits) =>
         table.Replicaset is { } placed ? places.PrimaryOf(placed)
         : bucket == SpreadTable.AllBuckets ? places.CoordinatorOf(table.Tier, prefersHome: commits)

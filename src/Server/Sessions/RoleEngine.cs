@@ -53,6 +53,7 @@ internal sealed class RoleEngine(
             FollowsArchive = beside is StandbyFollower,
             HoldsGlobalRowsOnly = !isHome,
             Shards = coordinator,
+            Sizes = coordinator is null ? new CopiedSizes(path.Database, member.Self.ReplicasetName) : null,
             ExchangePeers = spread.ExchangePeers(),
         }, path, coordinator));
     }

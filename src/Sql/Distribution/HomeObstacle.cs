@@ -8,16 +8,15 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
     {
         HomeReason.GlobalWrite => $"it writes or locks rows of global table \"{Relation.Name}\"",
         HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
-        HomeReason.OtherRows => $"table \"{Relation.Name}\" has another tier or placement than its other tables",
         HomeReason.Function => $"it draws from a sequence for many rows of table \"{Relation.Name}\"",
-        _ when !HasKeys(Relation) => $"the distribution key of table \"{Relation.Name}\" rounds or pads values",
-        _ => $"it reads table \"{Relation.Name}\" without values of the distribution key ({Key})",
+        _ => $"it reads table \"{Relation.Name}\" without its distribution key ({Key}), and is expected to return or write "
+            + $"more than {KeyedPlan.MostRows} rows",
     };
 
     /// <summary>Null when no small change helps.</summary>
     public string? Remedy => Reason switch
     {
-        HomeReason.NoKey when HasKeys(Relation) => $"compare ({Key}) with parameters or constants, also through a join",
+        HomeReason.TooLong => $"compare ({Key}) with parameters or constants, or add a LIMIT",
         HomeReason.Function => $"give the sequence a CACHE of at least {KeyedPlan.MostDraws}",
         _ => null,
     };
@@ -29,15 +28,11 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
     /// <param name="accesses">Without views.</param>
     public static HomeObstacle? Among(RelationAccess[] accesses)
     {
-        SpreadTable? first = null;
         foreach ((Relation relation, bool writes) in accesses.Select(access => (access.Relation, access.Writes || access.Locks)))
         {
             HomeReason? reason = KeyedPlan.IsCopied(relation) ? (writes ? HomeReason.GlobalWrite : null)
-                : KeyedPlan.StaysAtHome(relation) ? null
-                : relation is not TableDef { Spread: { } spread } ? HomeReason.HomeTable
-                : !HasKeys(relation) ? HomeReason.NoKey
-                : !spread.HasPlacesOf(first ??= spread) ? HomeReason.OtherRows
-                : null;
+                : KeyedPlan.StaysAtHome(relation) || relation is TableDef { Spread: not null, View: null } ? null
+                : HomeReason.HomeTable;
             if (reason is { } found)
             {
                 return new HomeObstacle(found, relation);
@@ -46,10 +41,4 @@ internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
 
         return null;
     }
-
-    /// <summary>True when a statement's values tell the bucket. The key's columns must neither round nor pad.</summary>
-    private static bool HasKeys(Relation relation) =>
-        relation is TableDef { View: null } table
-        && table.RoutingKey.Select(ordinal => table.Columns[ordinal])
-            .All(column => column.TypeModifier < 0 || column.Type == Core.SqlType.Varchar);
 }

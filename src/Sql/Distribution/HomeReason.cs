@@ -12,7 +12,6 @@ public enum HomeReason
     Command,
     HomeTable,
     GlobalWrite,
-    NoKey,
     NoTable,
     HomeBucket,
     OtherRows,

@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// The way to rows of sharded tables that are on other replicasets, for the engine where sessions write. Thread-safe.
 /// </summary>
-public interface IShards : ISpreadAccess
+public interface IShards : ISpreadAccess, ISpreadSizes
 {
     /// <summary>True when any table is spread: then a REPEATABLE READ transaction, which has one moment for its whole life, begins here with its first statement, whatever that reads.</summary>
     bool HasSpread { get; }
@@ -16,15 +16,7 @@ public interface IShards : ISpreadAccess
     /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
     bool SpreadsTier(string tier) => false;
 
-    /// <summary>Rows of a table that are not at home, roughly; 0 for tables that are not spread. Never waits.</summary>
-    long EstimateRows(uint spaceId);
-
-    /// <summary>
-    /// Tuples from all over a table that has no buckets at home: the same list until the table has changed much. Null for other tables, and while there is none yet. Never waits.
-    /// </summary>
-    IReadOnlyList<byte[]>? SampleOf(uint spaceId);
-
-    /// <summary>Has such a table counted and sampled anew. Does nothing when its owner is away.</summary>
+    /// <summary>Counts and samples a table that has no buckets at the home. Does nothing when its owner is away.</summary>
     Task SampleAsync(uint spaceId, CancellationToken cancel);
 
     /// <summary>Replicasets that a statement would ask, by the newest maps; for EXPLAIN.</summary>
@@ -69,11 +61,7 @@ public interface IShards : ISpreadAccess
 /// <param name="Table">The table.</param>
 /// <param name="Bucket">The only one that it reads, or <see cref="SpreadTable.AllBuckets"/>.</param>
 /// <param name="NeedsView">False when it only writes rows that it finds by key, or new ones: it takes the newest versions, and places are opened when a write first gets there.</param>
-public readonly record struct ShardAccess(SpreadTable Table, int Bucket, bool NeedsView)
-{
-    /// <summary>True when it may use any bucket of a table that is not placed.</summary>
-    public bool IsUnkeyed => Bucket == SpreadTable.AllBuckets && Table.Replicaset is null;
-}
+public readonly record struct ShardAccess(SpreadTable Table, int Bucket, bool NeedsView);
 
 /// <summary>What a statement has read at one replicaset.</summary>
 /// <param name="Rows">Tuples, or rows of fragments.</param>

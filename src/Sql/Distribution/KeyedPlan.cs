@@ -13,8 +13,8 @@ internal sealed class KeyedPlan
     /// <summary>A statement that needs more values for which it <see cref="AsksOften"/> is faster at the home.</summary>
     public const int MostDraws = 16;
 
-    /// <summary>Rows at one replicaset. The home has more ways to send a longer scan to its rows.</summary>
-    private const int MostScanned = 10_000;
+    /// <summary>More rows are unlikely to fit into the answer or the transaction of a direct statement.</summary>
+    public const int MostRows = 10_000;
 
     private KeyedPlan()
     {
@@ -32,9 +32,12 @@ internal sealed class KeyedPlan
     public required ShardAccess[] Unkeyed { get; init; }
 
     /// <summary>True when it is likely to read rows at several replicasets.</summary>
-    public bool IsWide => Listed.Length + Unkeyed.Length > 0;
+    public required bool IsWide { get; init; }
 
-    /// <summary>The spread tables. All are in one tier, or placed at one replicaset.</summary>
+    /// <summary>The rows that it is expected to return or write, if it is <see cref="Unkeyed"/>. Else 0.</summary>
+    public required double UnkeyedRows { get; init; }
+
+    /// <summary>The spread tables.</summary>
     public required SpreadTable[] Tables { get; init; }
 
     /// <summary>Those in which it writes or locks rows.</summary>
@@ -60,7 +63,7 @@ internal sealed class KeyedPlan
     /// <summary>True when <see cref="Uses"/> is not empty, and has the keys of all rows but those of triggers and foreign keys.</summary>
     public required bool KeepsKeys { get; init; }
 
-    /// <summary>Why its owner would probably leave it to the home, perhaps after a scan or a draw. Null when it would not.</summary>
+    /// <summary>Why its owner would probably leave it to the home, perhaps after a draw. Null when it would not.</summary>
     public required HomeReason? LikelyRefusal { get; init; }
 
     /// <summary>It writes or locks rows.</summary>
@@ -69,9 +72,7 @@ internal sealed class KeyedPlan
     /// <summary>Returns null for any other plan.</summary>
     /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
-    /// <param name="rowsOf">Estimates the rows of a space.</param>
-    public static KeyedPlan? Of(
-        BoundStatement bound, PlanNode root, CatalogSnapshot catalog, Func<uint, long> rowsOf, out HomeObstacle? obstacle)
+    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)
     {
         RelationAccess[] accesses = [.. bound.AllAccesses.Where(access => access.Relation is not ViewDef)];
         if ((obstacle = HomeObstacle.Among(accesses)) is not null)
@@ -81,39 +82,31 @@ internal sealed class KeyedPlan
 
         (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
         var found = new KeyedUses(drawn);
-        bool isKnown = found.Add(root);
-        found.Uses.AddRange(
-            tables.Where(table => table is { Replicaset: not null, Spread: not null }).Select(table => new KeyedUse(table, [], false)));
-        HashSet<uint> seen =
-        [
-            .. found.Partitions, .. found.Uses.Concat(found.Unkeyed).Select(use => use.Table.Oid),
-            .. found.Listed.Select(scan => scan.Table.Oid),
-        ];
-        Relation? unseen = Array.Find(accesses, access =>
-            access is { Reads: true, Relation: TableDef { Spread: not null } table } && !seen.Contains(table.Oid))?.Relation;
-        Relation? unkeyed = found.Scanned.FirstOrDefault() ?? found.Unkeyed.FirstOrDefault()?.Table ?? unseen;
-        obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
-        if (!isKnown || unseen is not null || found.Scanned.Exists(table => rowsOf(table.SpaceId) > MostScanned))
-        {
-            return null;
-        }
-
-        obstacle = found.Scanned.Count > 0 ? obstacle : root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
+        found.AddPlan(root, accesses);
+        obstacle = root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
         HomeReason? likelyRefusal = obstacle?.Reason;
         TableDef? atHome = tables.Concat(ParentsOf(root as InsertNode, catalog)).FirstOrDefault(StaysAtHome);
-        obstacle ??= atHome is null ? null : new HomeObstacle(HomeReason.HomeTable, atHome);
+        double rows = found.Unkeyed is [] ? 0
+            : found.Writes.SelectMany(write => write.Children).Append(root).Max(node => node.Estimate.Rows);
+        obstacle ??= atHome is not null ? new HomeObstacle(HomeReason.HomeTable, atHome)
+            : rows > MostRows ? new HomeObstacle(HomeReason.TooLong, found.Unkeyed[0].Table)
+            : null;
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
 
         // The row id of a partition is drawn when the row has been routed, so the plan does not show that.
         bool drawsRowIds = found.Writes.Exists(write => write is not DeleteNode && write.Table.IsRouted
             && write.Table.Holders.Any(holder => holder.Columns.Any(column => column is { IsHidden: true, DefaultText: not null })));
+        SpreadTable[] spread = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()];
+        bool isWide = found.Listed.Count + found.Unkeyed.Count > 0 || !Array.TrueForAll(spread, table => table.HasPlacesOf(spread[0]));
         return new KeyedPlan
         {
             Uses = [.. found.Uses],
             Decisive = [.. found.Uses.Where((use, i) => i == 0 || !HaveSameBucket(found.Uses[i - 1], use))],
             Listed = [.. found.Listed],
             Unkeyed = [.. found.Unkeyed.Select(use => new ShardAccess(use.Table.Spread!, SpreadTable.AllBuckets, use.NeedsView))],
-            Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
+            UnkeyedRows = rows,
+            IsWide = isWide,
+            Tables = spread,
             WrittenTables =
                 [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread).OfType<SpreadTable>().Distinct()],
             Writes = Array.Exists(accesses, IsWrite),
@@ -123,7 +116,7 @@ internal sealed class KeyedPlan
             SequenceOid = SequenceOf(drawn),
             Draws = found.Draws.Count > 0 || drawsRowIds,
             LeadingDraw = found.Draws.Count == 1 && drawn is null && !drawsRowIds ? LeadingDrawOf(root) : 0,
-            KeepsKeys = found is { Uses.Count: > 0, Listed.Count: 0, Unkeyed.Count: 0 }
+            KeepsKeys = found.Uses.Count > 0 && !isWide
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
             LikelyRefusal = likelyRefusal,
         };

@@ -20,6 +20,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>What is known of the values that outer rows give to inner plans.</summary>
     private readonly Dictionary<int, BoundExpression?> cells = [];
 
+    /// <summary>The oids of the tables and partitions that the plan's nodes account for, perhaps without a use.</summary>
+    private readonly HashSet<uint> explained = [];
+
     public List<KeyedUse> Uses { get; } = [];
 
     /// <summary>The scans that have a list of keys instead of one.</summary>
@@ -32,12 +35,6 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
-
-    /// <summary>Those of their tables that are not just searched for equal values in an index.</summary>
-    public List<TableDef> Scanned { get; } = [];
-
-    /// <summary>The oids of the partitions that the plan's scans and inserts stand for, also those that it does not read.</summary>
-    public HashSet<uint> Partitions { get; } = [];
 
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
@@ -53,6 +50,25 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         };
     }
 
+    /// <summary>Finds the uses of a whole plan. A table that its nodes do not account for is read without a key.</summary>
+    /// <param name="accesses">Those that the binder has seen, without views.</param>
+    public void AddPlan(PlanNode root, RelationAccess[] accesses)
+    {
+        bool isKnown = Add(root);
+        Uses.AddRange(UsesOf(accesses).Where(use => use.Table.Replicaset is not null));
+        HashSet<uint> seen = !isKnown
+            ? []
+            : [.. explained, .. Uses.Concat(Unkeyed).Select(use => use.Table.Oid), .. Listed.Select(scan => scan.Table.Oid)];
+        Unkeyed.AddRange(UsesOf(accesses.Where(access => access.Reads)).Where(use => seen.Add(use.Table.Oid)));
+
+        static IEnumerable<KeyedUse> UsesOf(IEnumerable<RelationAccess> some) => some.Select(access => (TableDef)access.Relation)
+            .Where(table => table.Spread is not null).Select(table => new KeyedUse(table, [], IsNewRow: false));
+    }
+
+    /// <summary>True when a statement's values tell the bucket. The key's columns must neither round nor pad.</summary>
+    private static bool HasKeys(TableDef table) =>
+        table.RoutingKey.Select(ordinal => table.Columns[ordinal]).All(column => column.TypeModifier < 0 || column.Type == SqlType.Varchar);
+
     private static bool IsKnownBeforeRun(BoundExpression value)
     {
         StackGuard.Check();
@@ -67,7 +83,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     }
 
     /// <summary>Finds the uses of a node and all below it. Returns false for a kind of node that it does not know.</summary>
-    public bool Add(PlanNode node)
+    private bool Add(PlanNode node)
     {
         StackGuard.Check();
         (node as NestedLoopJoinNode)?.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, node.Children[0]));
@@ -82,7 +98,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             return false;
         }
 
-        Partitions.UnionWith((node as PartitionScanNode)?.Pruning.Named.Holders.Select(holder => holder.Oid) ?? []);
+        explained.UnionWith((node as PartitionScanNode)?.Pruning.Named.Holders.Select(holder => holder.Oid) ?? []);
         AddTable(node);
         return node.Children.All(Add);
     }
@@ -135,17 +151,12 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         }
 
         Unkeyed.Add(new KeyedUse(table, [], IsNewRow: false) { NeedsView = node is not WriteNode });
-        if (node is TableScanNode { Lookup: null }
-            and not (PointGetNode or IndexScanNode { Range: { Equal.Count: > 0 } or { In: not null } or { InArray: not null } }))
-        {
-            Scanned.Add(table);
-        }
     }
 
     private void AddNewRows(InsertNode insert)
     {
-        // ON CONFLICT reads only the partition that the new row goes to, and needs no view for that.
-        Partitions.UnionWith(insert.Table.IsRouted ? insert.Table.Holders.Select(holder => holder.Oid) : []);
+        // ON CONFLICT reads only where the new row goes, and needs no view for that.
+        explained.UnionWith(insert.Table.Holders.Append(insert.Table).Select(holder => holder.Oid));
         IReadOnlyList<IReadOnlyList<BoundExpression>?>? rows = (insert.Source as ValuesNode)?.Rows;
         foreach (IReadOnlyList<BoundExpression>? row in rows ?? [null])
         {
@@ -160,7 +171,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     private bool TryAdd(TableDef table, Func<int, BoundExpression?> valueOf, PlanNode node)
     {
         BoundExpression[] key = [.. table.RoutingKey.Select(valueOf).OfType<BoundExpression>()];
-        if (key.Length < table.RoutingKey.Count)
+        if (key.Length < table.RoutingKey.Count || !HasKeys(table))
         {
             return false;
         }

@@ -124,7 +124,7 @@ internal sealed class CachedPlan
     /// for it is asked on
     /// every execution.
     /// </summary>
-    public bool IsStale(Func<uint, long> rows)
+    public bool IsStale(StatisticsCache tables)
     {
         if (SpreadAccesses is { IsStale: true })
         {
@@ -139,7 +139,7 @@ internal sealed class CachedPlan
 
         foreach ((uint space, long planned) in Sizes)
         {
-            long now = rows(space);
+            long now = tables.RowsOf(space);
             if ((now > 1000 || planned > 1000) && (now > planned * 4 || now * 4 < planned))
             {
                 return true;

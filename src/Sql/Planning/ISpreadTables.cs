@@ -3,7 +3,7 @@ namespace Picodata.Sql;
 /// <summary>What the planner must know of the tables that have rows at other replicasets.</summary>
 public interface ISpreadTables
 {
-    bool IsSpread(uint spaceId);
+    bool IsSpread(TableDef table);
 
     /// <summary>The indexes that all places of a table have.</summary>
     IReadOnlyList<TableIndex> IndexesOf(TableDef table);

@@ -120,13 +120,13 @@ public sealed partial class Planner
 
     /// <summary>Fragments cannot name the order of a tree with a language. The owners plan their part again, and use it.</summary>
     private bool HasForeignOrder(BoundTableSource table, TableIndex index) =>
-        index.Parts.Any(part => part.Locale is not null) && spreadTables?.IsSpread(table.Table.SpaceId) == true;
+        index.Parts.Any(part => part.Locale is not null) && spreadTables?.IsSpread(table.Table) == true;
 
     /// <summary>
     /// A lookup gives its rows in the index's own order. The sort of a spread table goes to the owners, who plan it again.
     /// </summary>
     private bool MayMoveNulls(BoundTableSource table, IReadOnlyList<BoundExpression> conditions) =>
-        !LookupChoice.MayApply(table, conditions) && spreadTables?.IsSpread(table.Table.SpaceId) != true;
+        !LookupChoice.MayApply(table, conditions) && spreadTables?.IsSpread(table.Table) != true;
 
     /// <summary>Share of the rows that one value of a part leaves, where there are no statistics. The first part of a partial index only says that a row is in it.</summary>
     private static double GuessedShare(TableIndex index, int part, double rows) =>

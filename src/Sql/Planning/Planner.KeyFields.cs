@@ -32,7 +32,7 @@ public sealed partial class Planner
         }
 
         // See HasForeignOrder.
-        if (terms.Exists(HasLocale) && spreadTables?.IsSpread(table.Table.SpaceId) == true)
+        if (terms.Exists(HasLocale) && spreadTables?.IsSpread(table.Table) == true)
         {
             terms.RemoveAll(HasLocale);
         }

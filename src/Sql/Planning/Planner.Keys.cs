@@ -14,7 +14,7 @@ public sealed partial class Planner
         return source switch
         {
             BoundTableSource { Table: var table } when spreadTables is null => IsForOwner && table.Spread is not null,
-            BoundTableSource { Table: var table } => table.Holders.Any(holder => spreadTables.IsSpread(holder.SpaceId)),
+            BoundTableSource { Table: var table } => table.Holders.Any(spreadTables.IsSpread),
             BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
             _ => false,
         };

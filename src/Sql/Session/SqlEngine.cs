@@ -39,7 +39,9 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Parameters = new EngineParameters(database, options, committed);
         Sessions = new SessionRegistry(committed, options.ClientMemory, ids, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
-        Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf, planBudget);
+        Statistics = new StatisticsCache(database, options.Shards);
+        WholeStatistics = options.Sizes is { } sizes ? new StatisticsCache(database, sizes) : Statistics;
+        Fragments = new FragmentRunner(database, options, committed, Parameters, time, Statistics.Of, planBudget);
         Quota = new ThreadQuota(options.MostThreads);
     }
 
@@ -62,9 +64,11 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     internal PlanCaches Plans { get; }
 
-    internal StatisticsCache Statistics { get; } = new();
+    /// <summary>Outside the home, these count only this replicaset's rows.</summary>
+    internal StatisticsCache Statistics { get; }
 
-    internal TableStatistics StatisticsOf(TableDef table) => Statistics.Of(Database, table, Options.Shards);
+    /// <summary>For plans that read at several replicasets.</summary>
+    internal StatisticsCache WholeStatistics { get; }
 
     /// <summary>Half of the threads that the pool gives without hesitation (<c>InstanceHost</c>).</summary>
     internal PoolSeats Seats { get; } = new(16);

@@ -26,7 +26,7 @@ internal sealed class OwnerCoordinator(OwnerReign reign, PeerOwners peers, Joine
 
     public int MostUnheardWrites => peers.Environment.MostUnheardWrites;
 
-    public bool MayExchange => false;
+    public bool MayExchange => true;
 
     /// <summary>The first reason for which the statement is left to the home; null when there is none.</summary>
     public HomeReason? Refusal { get; set; }

@@ -10,7 +10,7 @@ namespace Picodata.Sql;
 /// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here stand for all; where there are none, an owner's do. Thread-safe.
 /// </summary>
 /// <param name="shards">Null where only the rows here count.</param>
-internal sealed class TableStatistics(Database database, TableDef table, IShards? shards)
+internal sealed class TableStatistics(Database database, TableDef table, ISpreadSizes? shards)
 {
     /// <summary>Fewer rows are no sample.</summary>
     public const int LeastRows = 20;
@@ -79,11 +79,26 @@ internal sealed class TableStatistics(Database database, TableDef table, IShards
 }
 
 /// <summary>The statistics of an instance's tables. They are in memory only and go with a table's definition. Thread-safe.</summary>
-internal sealed class StatisticsCache
+/// <param name="shards">Null where only the rows here count.</param>
+internal sealed class StatisticsCache(Database database, ISpreadSizes? shards)
 {
+    private const long RowsWithoutSample = 100;
+
     private readonly ConditionalWeakTable<TableDef, TableStatistics> tables = [];
 
-    public TableStatistics Of(Database database, TableDef table, IShards? shards)
+    /// <summary>
+    /// Estimates the rows of a table for a plan. A few rows here are no sample: one distribution key elsewhere may have millions. A plan
+    /// for an empty table would then compare every pair of rows.
+    /// </summary>
+    public long RowsOf(uint space)
+    {
+        long here = database.Statistics(space).Rows;
+        return shards?.EstimateRows(space) is not { } elsewhere ? here
+            : here < TableStatistics.LeastRows && shards.SampleOf(space) is null ? Math.Max(here + elsewhere, RowsWithoutSample)
+            : here + elsewhere;
+    }
+
+    public TableStatistics Of(TableDef table)
     {
         if (!tables.TryGetValue(table, out TableStatistics? statistics) || statistics.IsOutdated)
         {

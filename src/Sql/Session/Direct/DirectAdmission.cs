@@ -64,15 +64,12 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         // A replica may get new definitions after the statement's columns were described.
         bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
         refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
+
+        // The limits of a round would end it later, and the work would be done twice.
+        refusal.Require(plan.Keyed.UnkeyedRows <= KeyedPlan.MostRows || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
         if (!plan.IsBrief || (plansRun > 0 && !isNested))
         {
             run.Watch.Start();
-        }
-
-        // An owner fetches such rows one by one, where the home would exchange them in bulk.
-        if (plan.Keyed.Unkeyed is not [])
-        {
-            run.Watch.Limit();
         }
 
         plansRun++;

@@ -27,8 +27,11 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Tables"/>
     public SpreadTable[] Tables => Plan.Keyed!.Tables;
 
-    /// <inheritdoc cref="KeyedPlan.Unkeyed"/>
-    public ShardAccess[] Unkeyed => Plan.Keyed!.Unkeyed;
+    /// <summary>True when it uses a spread table without a key.</summary>
+    public bool IsUnkeyed => Plan.Keyed!.Unkeyed.Length > 0;
+
+    /// <summary>True when it reads without a key, and is expected to give so many rows that their answer may need more room.</summary>
+    public bool MayBeLarge => Plan.Keyed!.UnkeyedRows > 100 && Columns is not null;
 
     /// <inheritdoc cref="KeyedPlan.UsesHomeTables"/>
     public bool UsesHomeTables => Plan.Keyed!.UsesHomeTables;

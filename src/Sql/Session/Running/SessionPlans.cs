@@ -52,8 +52,8 @@ internal sealed class SessionPlans(
     {
         StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(spread.RowsOf)
-            && kept.Settings.Rules == settings.Types.Rules)
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader)
+            && !kept.IsStale(engine.Statistics) && kept.Settings.Rules == settings.Types.Rules)
         {
             return kept;
         }
@@ -117,7 +117,7 @@ internal sealed class SessionPlans(
 
     /// <summary>The cached plan of the normalized text; null when there is none.</summary>
     public PlannedStatement? KeptPlan() =>
-        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(spread.RowsOf)
+        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(engine.Statistics)
         ? new PlannedStatement(found.Statement, [.. found.ParameterTypes], null) { Plan = found }
         : null;
 
@@ -249,6 +249,18 @@ internal sealed class SessionPlans(
         return new Binder(isStoredText ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared, options);
     }
 
+    /// <param name="isWide">The plan may read at other replicasets.</param>
+    private (Planner Planner, PlanNode Root) Plan(BoundStatement bound, bool isWide)
+    {
+        StatisticsCache statistics = isWide ? engine.WholeStatistics : engine.Statistics;
+        var planner = new Planner(statistics.RowsOf, isWide ? spread : null)
+        {
+            Statistics = statistics.Of,
+            IsForOwner = transaction.IsDirect,
+        };
+        return (planner, planner.Plan(bound));
+    }
+
     private CachedPlan MakePlan(
         Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
     {
@@ -267,20 +279,19 @@ internal sealed class SessionPlans(
             MaterializedViewAccess.Check(access, statement.NewTable);
         }
 
-        var planner = new Planner(spread.RowsOf, engine.Options.Shards is null ? null : spread)
-        {
-            Statistics = engine.StatisticsOf,
-            IsForOwner = transaction.IsDirect,
-        };
-        PlanNode whole = planner.Plan(bound);
+        // Most direct statements read one replicaset's rows, so they are first planned as if there were no others.
+        bool findsKeys = engine.IsStandby || transaction.IsDirect || (!isOfKey && variables is null);
+        bool isWide = !transaction.IsDirect && engine.Options.Shards is not null;
         HomeObstacle? obstacle = null;
-        KeyedPlan? keyed = engine.IsStandby || transaction.IsDirect || (!isOfKey && variables is null)
-            ? KeyedPlan.Of(bound, whole, catalog.Catalog, space => engine.Database.Statistics(space).Rows, out obstacle)
-            : null;
+        (Planner planner, PlanNode whole) = Plan(bound, isWide);
+        KeyedPlan? keyed = findsKeys ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null;
+        if (transaction.IsDirect && keyed is { IsWide: true })
+        {
+            (planner, whole) = Plan(bound, isWide = true);
+            keyed = KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle);
+        }
 
-        // Most plans of an owner read its own rows, for which fragments only cost time. Wide ones read those of others.
-        bool hasFragments = transaction.IsDirect ? keyed is { IsWide: true } : engine.Options.Shards is not null;
-        PlanNode root = hasFragments ? spread.Distribute(whole, bound, catalog.Catalog) : whole;
+        PlanNode root = isWide ? spread.Distribute(whole, bound, catalog.Catalog) : whole;
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
@@ -310,7 +321,7 @@ internal sealed class SessionPlans(
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.AllAccesses.Select(access => access.Relation).OfType<TableDef>()
-                .Select(table => (table.SpaceId, spread.RowsOf(table.SpaceId)))],
+                .Select(table => (table.SpaceId, engine.Statistics.RowsOf(table.SpaceId)))],
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }

@@ -216,7 +216,7 @@ internal sealed class SpreadStatements(
     }
 
     public PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog) =>
-        new PushDown(catalog, IsSpread, RowsOf, transaction.HasOlderMembers)
+        new PushDown(catalog, IsSpread, engine.WholeStatistics.RowsOf, transaction.HasOlderMembers)
         {
             KnowDefinitions = catalog.Types.IsSameAs(engine.State.Catalog.Types)
                 && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null || IsDropped(table)),
@@ -226,19 +226,6 @@ internal sealed class SpreadStatements(
 
     public IReadOnlyList<TableIndex> IndexesOf(TableDef table) =>
         FindAltered(table.SpaceId) is { } known ? [.. table.Indexes.Where(index => known.HasIndex(index.Storage))] : table.Indexes;
-
-    /// <summary>
-    /// Estimates the rows of a table at all its places, for a plan. A few rows at the home are no sample: one distribution key elsewhere
-    /// may have millions. A plan for an empty table would then compare every pair of rows.
-    /// </summary>
-    public long RowsOf(uint space)
-    {
-        const long RowsWithoutSample = 100;
-        IShards? shards = engine.Options.Shards;
-        long here = engine.Database.Statistics(space).Rows, all = here + (shards?.EstimateRows(space) ?? 0);
-        bool lacksSample = here < TableStatistics.LeastRows && shards?.IsSpread(space) == true && shards.SampleOf(space) is null;
-        return lacksSample ? Math.Max(all, RowsWithoutSample) : all;
-    }
 
     private async ValueTask FixMomentAsync(IShards shards)
     {

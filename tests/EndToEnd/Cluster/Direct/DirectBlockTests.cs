@@ -38,12 +38,12 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     }
 
     [Theory]
-    [InlineData("SELECT sum(n) FROM {t}", "COMMIT", 1)]
-    [InlineData("UPDATE {t} SET n = n + 1", "COMMIT", 11)]
-    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g", "COMMIT", 21)]
-    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g", "ROLLBACK", 0)]
+    [InlineData("SELECT sum(n), pg_backend_pid() FROM {t}", "COMMIT", 1)]
+    [InlineData("UPDATE {t} SET n = n + 1 RETURNING pg_backend_pid()", "COMMIT", 11)]
+    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g RETURNING pg_backend_pid()", "COMMIT", 21)]
+    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g RETURNING pg_backend_pid()", "ROLLBACK", 0)]
     [InlineData("SAVEPOINT s; DELETE FROM {t}; ROLLBACK TO s", "COMMIT", 1)]
-    [InlineData("SELECT n FROM {t} FOR UPDATE", "COMMIT", 1)]
+    [InlineData("SELECT n, pg_backend_pid() FROM {t} FOR UPDATE", "COMMIT", 1)]
     [InlineData("ALTER TABLE {t} ADD CHECK (n < 2)", "COMMIT", 1)]
     [InlineData("TRUNCATE {t}", "COMMIT", 0)]
     [InlineData("PREPARE TRANSACTION '{t}'", "COMMIT PREPARED '{t}'", 1)]

@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Joins and subqueries whose tables are all read by keys of one bucket are direct, and give what the home gives.</summary>
+/// <summary>Joins and subqueries are direct with and without keys, and give what the home gives.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 [Trait("turn", "2")]
@@ -32,32 +32,32 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             + "RETURNING total",
     ];
 
-    /// <summary>Their keys show only when they run. They are direct if the client's instance plans a lookup rather than a scan.</summary>
-    private static readonly string[] WithLookups =
+    private static readonly string[] WithoutKeys =
     [
         "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
         "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1) "
             + "SELECT max(id) FROM r",
-    ];
-
-    private static readonly string[] WithoutKeys =
-    [
         "SELECT count(*) FROM {c} c JOIN {o} o ON o.line = c.n + 1 WHERE c.id = {key}",
         "SELECT count(*) FROM {c} c RIGHT JOIN {o} o ON o.customer = c.id AND c.id = {key}",
         "SELECT count(*) FROM {o} o LEFT JOIN {c} c ON c.id = o.customer AND o.customer = {key}",
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer >= c.id) FROM {c} c WHERE id = {key}",
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer = c.id OR line = 1) FROM {c} c WHERE id = {key}",
-        "SELECT count(*) FROM {c} c JOIN _pico_tier t ON true WHERE c.id = {key}",
-        "WITH own AS (UPDATE {o} SET total = total WHERE customer >= {key} RETURNING 1) SELECT count(*) FROM own",
         "SELECT max(g) FROM {c}, generate_series(1, (SELECT count(*) FROM {o})) g WHERE id = {key}",
         "SELECT generate_series((SELECT count(*) FROM {o}), 2000) FROM {c} WHERE id = {key} LIMIT 1",
+    ];
+
+    /// <summary>They read the catalog, or write where the home has buckets.</summary>
+    private static readonly string[] AtHome =
+    [
+        "SELECT count(*) FROM {c} c JOIN _pico_tier t ON true WHERE c.id = {key}",
+        "WITH own AS (UPDATE {o} SET total = total WHERE customer >= {key} RETURNING 1) SELECT count(*) FROM own",
         "MERGE INTO {c} USING (SELECT {key} AS k) s ON id = {key} WHEN MATCHED AND (SELECT count(*) FROM {o}) < 9 THEN DELETE",
     ];
 
     [Theory]
     [InlineData("i2")]
     [InlineData("i3")]
-    public async Task Those_with_keys_run_at_an_owner_and_others_at_the_home(string instance)
+    public async Task They_run_at_an_owner_unless_they_need_the_home(string instance)
     {
         (string c, long key, long other) = (await cluster.TableAsync(), cluster.Keys[0], cluster.OtherKeys[0]);
         await cluster.AtHomeAsync(
@@ -70,7 +70,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync(), atHome = await cluster.Processes[instance].OpenAsync();
         await RunAsync(atHome, "SET direct_statements = off");
 
-        foreach (string sql in WithKeys.Select(Text))
+        foreach (string sql in WithKeys.Concat(WithoutKeys).Select(Text))
         {
             object? expected = await RunAsync(atHome, sql);
             Assert.NotNull(expected);
@@ -78,12 +78,7 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             Assert.Equal((sql, expected), (sql, await RunAsync(client, sql)));
         }
 
-        foreach (string sql in WithLookups.Select(Text))
-        {
-            Assert.Equal((sql, await RunAsync(atHome, sql)), (sql, await RunAsync(client, sql)));
-        }
-
-        foreach (string sql in WithoutKeys.Select(Text))
+        foreach (string sql in AtHome.Select(Text))
         {
             Assert.Equal((sql, (await RunAsync(atHome, sql), false)), (sql, await cluster.TellAsync(client, sql)));
         }
@@ -98,15 +93,16 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
         await RunAsync(atHome, "SET direct_statements = off");
         await cluster.UntilDirectAsync(client, $"SELECT count(*) FROM {t}_a JOIN {t}_b USING (k) JOIN {t}_c USING (k) WHERE k = {cluster.Keys[0]}");
-        (var chance, double before) = (new Random(1), await cluster.CountAsync());
+        (var chance, int direct) = (new Random(1), 0);
 
         for (int i = 0; i < statements; i++)
         {
             string sql = $"SELECT string_agg(r::text, ' ' ORDER BY r::text) FROM ({Generate(chance, t, chance.GetItems(cluster.Keys[..5], 1)[0])}) r";
             Assert.Equal((sql, await RunAsync(atHome, sql)), (sql, await RunAsync(client, sql)));
+            direct += await RunAsync(atHome, WasDirect(client)) is true ? 1 : 0;
         }
 
-        Assert.InRange(await cluster.CountAsync() - before, statements / 20, statements - (statements / 4));
+        Assert.InRange(direct, statements * 3 / 4, statements);
     }
 
     internal static string TablesToJoin(string t) =>

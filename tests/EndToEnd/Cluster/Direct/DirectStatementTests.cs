@@ -44,8 +44,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT setseed(0.5) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_notify('channel', '') FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_advisory_xact_lock(1) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT (SELECT count(*) FROM {t}) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT n FROM {t} WHERE id = {key} OR n = 1")]
     [InlineData("SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}")]
     [InlineData("UPDATE {t} SET id = {home} WHERE id = {key}")]
     public async Task What_needs_more_than_the_owners_have_runs_at_the_home(string sql)
@@ -71,7 +69,8 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         foreach (string function in functions)
         {
             Task<string> AskAsync(string id) => Outcome.OfAsync(client, $"SELECT \"{function}\"()::text FROM {t} WHERE {id} = {Key}");
-            (string before, string direct, string after) = (await AskAsync("id + 0"), await AskAsync("id"), await AskAsync("id + 0"));
+            const string atHome = "pg_backend_pid() > 0 AND id";
+            (string before, string direct, string after) = (await AskAsync(atHome), await AskAsync("id"), await AskAsync(atHome));
             Assert.Equal((function, before), (function, before == after ? direct : before));
             compared += before == after ? 1 : 0;
         }

@@ -16,7 +16,6 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("command", "BEGIN|SELECT n FROM {t} WHERE id = {key}|LOCK TABLE {t}"),
         ("home_table", "SELECT count(*) FROM pg_class"),
         ("global_write", "DELETE FROM g_{t}"),
-        ("no_key", "SELECT sum(n) FROM {t}"),
         ("no_table", "SELECT pg_advisory_lock(1)|SELECT 1"),
         ("home_bucket", "UPDATE {t} SET id = {home} WHERE id = {key}|UPDATE {t} SET id = {key} WHERE id = {home}"),
         ("other_rows", "SELECT sum_{t}({key}, {other})"),
@@ -24,6 +23,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT absent FROM {t} WHERE id = {key}"),
         ("too_long", "SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}"),
+        ("too_long", "SELECT FROM {t} a, {t} b, {t} c"),
         ("idle", "SET idle_in_transaction_session_timeout = 9000|BEGIN|SELECT n FROM {t} WHERE id = {key}"),
         ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
     ];
@@ -51,7 +51,9 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     [Theory]
     [InlineData("SELECT n FROM {t} JOIN g_{t} USING (id) WHERE id = {key}", null)]
     [InlineData("SELECT count(*) FROM pg_class", null)]
-    [InlineData("SELECT sum(n) FROM {t}", "it reads table \"{t}\" without values of the distribution key (id)")]
+    [InlineData("SELECT sum(n) FROM {t}", null)]
+    [InlineData("SELECT FROM {t} a, {t} b, {t} c",
+        "it reads table \"{t}\" without its distribution key (id), and is expected to return or write more than 10000 rows")]
     [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
     [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
     [InlineData("INSERT INTO n_{t} VALUES ({key}, 1)", "only the home has \"u_{t}\"")]

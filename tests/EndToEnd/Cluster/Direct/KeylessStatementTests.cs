@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>When the home has no buckets, an owner also coordinates short statements without a key (docs/internals/direct.md).</summary>
+/// <summary>An owner coordinates statements without a key as the home does (docs/internals/direct.md).</summary>
 [Trait("speed", "slow")]
 public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drained) : IClassFixture<KeylessStatementTests.DrainedHome>
 {
@@ -17,7 +17,16 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
     [InlineData("i3", "UPDATE account SET n = 0 WHERE id = abs(-9) RETURNING id", 9L)]
     [InlineData("i3", "SELECT count(*) FROM account WHERE id = NULL::bigint", 0L)]
     [InlineData("i3", "BEGIN; UPDATE account SET note = 'a' WHERE team = 5; SELECT count(note) FROM account WHERE team = 5; ROLLBACK", 10L)]
-    public async Task A_search_in_an_index_runs_without_the_home(string instance, string sql, long count)
+    [InlineData("i1", "SELECT count(*) FROM account", 1000L)]
+    [InlineData("i2", "SELECT id FROM account ORDER BY team DESC, id LIMIT 1", 99L)]
+    [InlineData("i2", "SELECT count(*) FROM account a JOIN account b ON a.team = b.id", 990L)]
+    [InlineData("i3", "BEGIN; INSERT INTO item SELECT generate_series(21, 40); SELECT count(*) FROM item; ROLLBACK", 40L)]
+    [InlineData("i3", "WITH w AS (UPDATE account SET note = NULL WHERE id > 990 RETURNING 1) SELECT count(*) FROM w", 10L)]
+    [InlineData("i2", "SELECT n FROM padded WHERE code = 'c7'", 7L)]
+    [InlineData("i3", "INSERT INTO padded VALUES ('c7 ', 0) ON CONFLICT (code) DO UPDATE SET n = 7 RETURNING n", 7L)]
+    [InlineData("i3", "SELECT sum(p.n)::bigint FROM placed.note p JOIN account a ON a.id = p.id WHERE a.id < 4", 6L)]
+    [InlineData("i2", "SELECT p.n + a.id FROM placed.note p, account a WHERE p.id = 2 AND a.id = 5", 7L)]
+    public async Task It_runs_without_the_home(string instance, string sql, long count)
     {
         await using NpgsqlConnection client = await Cluster[instance].OpenAsync();
 
@@ -28,47 +37,63 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
         });
     }
 
-    [Fact]
-    public async Task A_scan_runs_at_the_home_and_EXPLAIN_says_so()
+    [Theory]
+    [InlineData("SELECT word FROM words ORDER BY word LIMIT 9")]
+    [InlineData("SELECT word FROM words WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8) ORDER BY word DESC")]
+    [InlineData("SELECT word FROM words WHERE kind = 1 ORDER BY word")]
+    [InlineData("SELECT rank FROM words WHERE kind = 1 ORDER BY rank NULLS FIRST LIMIT 9")]
+    [InlineData("SELECT min(word) || max(word) FROM words")]
+    [InlineData("SELECT sum(id / 7::float8) FROM words")]
+    public async Task Its_rows_come_in_the_order_of_the_home(string query)
     {
-        await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
-        List<string> notices = [];
-        client.Notice += (_, told) => notices.Add(told.Notice.MessageText);
+        await using NpgsqlConnection client = await Cluster["i3"].OpenAsync();
+        string sql = $"SELECT array({query})::text";
+        object? expected = await Cluster["i1"].ScalarAsync($"SET direct_statements = off; {sql}");
 
-        await RunAsync(client, "EXPLAIN SELECT sum(n) FROM account WHERE team = 3");
-        Assert.Empty(notices);
-        await RunAsync(client, "EXPLAIN SELECT sum(n) FROM account");
-        Assert.Single(notices);
-        await RunAsync(client, "SELECT sum(n) FROM account");
-        Assert.False(await WasDirectAsync(client));
+        await Cluster.UntilAsync("it is direct", async () =>
+        {
+            Assert.Equal(expected, await RunAsync(client, sql));
+            return await WasDirectAsync(client);
+        });
     }
 
-    [Fact]
-    public async Task A_long_search_moves_to_the_home()
+    [Theory]
+    [InlineData("SELECT count(*) FROM (SELECT FROM large l JOIN large r ON l.other = r.id GROUP BY r.other % 7) g", 7L, true)]
+    [InlineData("SELECT rows_of('SELECT count(DISTINCT other) FROM large')", "(150000)", true)]
+    [InlineData("SELECT id FROM large ORDER BY id", 1, false)]
+    [InlineData("DO 'BEGIN UPDATE large SET other = other WHERE id < 50000; END'", null, false)]
+    public async Task Only_many_results_or_writes_send_a_large_one_to_the_home(string sql, object? first, bool isDirect)
     {
         await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
-        const string search = "SELECT count(*) FROM account WHERE team = 3 AND pg_sleep({0})::text = ''";
-        await Cluster.UntilAsync("a short one is direct", async () =>
-            await RunAsync(client, search.Replace("{0}", "0")) is 10L && await WasDirectAsync(client));
-
-        Assert.Equal(10L, await RunAsync(client, search.Replace("{0}", "0.2")));
-
-        Assert.False(await WasDirectAsync(client));
-    }
-
-    [Fact]
-    public async Task A_function_scans_a_large_table_at_the_home()
-    {
-        await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
-        await RunAsync(client, "CREATE TABLE large (id int PRIMARY KEY); INSERT INTO large VALUES (0)");
-        const string count = "SELECT rows_of('SELECT count(*) FROM large')";
         await Cluster.UntilAsync(
-            "a small one is direct", async () => await RunAsync(client, count) is "(1)" && await WasDirectAsync(client));
+            "a scan is direct", async () => await RunAsync(client, "SELECT count(*) FROM large") is not 0L && await WasDirectAsync(client));
 
-        await RunAsync(client, "INSERT INTO large SELECT generate_series(1, 25000)");
+        await Cluster.UntilAsync("it runs where it belongs", async () =>
+        {
+            Assert.Equal(first, await RunAsync(client, sql));
+            return await WasDirectAsync(client) || !isDirect;
+        });
 
-        Assert.Equal("(25001)", await RunAsync(client, count));
-        Assert.False(await WasDirectAsync(client));
+        Assert.Equal(isDirect, await WasDirectAsync(client));
+    }
+
+    [Theory]
+    [InlineData("true", "CREATE TABLE unrelated (id int PRIMARY KEY); DROP TABLE unrelated")]
+    [InlineData("true", "UPDATE rate SET n = n + 1")]
+    [InlineData("id = 1", "UPDATE rate SET n = n + 1")]
+    public async Task A_long_query_is_not_repeated_for_a_change_that_it_cannot_see(string rows, string change)
+    {
+        string query = $"SELECT count(*) * 1000 + (SELECT n FROM rate WHERE pg_sleep(2)::text = '') FROM account WHERE {rows}";
+        await Cluster.UntilAsync("the query has been direct all the time", async () =>
+        {
+            await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
+            object? expected = await RunAsync(client, query.Replace("sleep(2)", "sleep(0)"));
+            Task<object?> running = RunAsync(client, query);
+            string locks = $"SELECT count(*) FROM pg_locks WHERE pid = {client.ProcessID} AND relation = 'rate'::regclass";
+            await Cluster.UntilAsync("it runs", async () => running.IsCompleted || await Cluster["i1"].ScalarAsync(locks) is not 0L);
+            await Cluster["i1"].ScalarAsync(change);
+            return !running.IsCompleted & Equals(expected, await running) & await WasDirectAsync(client);
+        });
     }
 
     [Fact]
@@ -157,6 +182,15 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
                 CREATE INDEX ON account (team); CREATE INDEX ON item (seller);
                 INSERT INTO account SELECT id, id % 100, 0 FROM generate_series(1, 1000) id;
                 INSERT INTO item SELECT id, CASE id WHEN 20 THEN 1 END, 2 FROM generate_series(1, 20) id;
+                CREATE TABLE rate (id int PRIMARY KEY, n int) DISTRIBUTED GLOBALLY; INSERT INTO rate VALUES (1, 0);
+                CREATE TABLE large (id int PRIMARY KEY, other int);
+                INSERT INTO large SELECT g, 150001 - g FROM generate_series(1, 150000) g;
+                CREATE TABLE padded (code char(5) PRIMARY KEY, n bigint);
+                INSERT INTO padded SELECT 'c' || g, g FROM generate_series(1, 30) g;
+                CREATE TABLE words (id int PRIMARY KEY, kind int, word text COLLATE "sv-x-icu", rank int);
+                CREATE INDEX ON words (word); CREATE INDEX ON words (kind, word); CREATE INDEX ON words (kind, rank);
+                INSERT INTO words
+                SELECT g, g % 20, substr('aÄzBåÖbZäA', g % 11, 2) || g, nullif(g % 7, 0) FROM generate_series(1, 600) g;
                 {DirectJoinTests.TablesToJoin("j")};
                 CREATE FUNCTION rows_of(query text) RETURNS text LANGUAGE plpgsql AS $$
                 DECLARE rows text;
@@ -169,6 +203,12 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
             await Processes.UntilAsync("each replicaset has buckets", () => HaveBucketsAsync("default_1 default_2 default_3"));
             await home.ScalarAsync("UPDATE _pico_replicaset SET weight = 0 WHERE name = 'default_1'");
             await Processes.UntilAsync("the home is drained", () => HaveBucketsAsync("default_2 default_3"));
+            await home.ScalarAsync(
+                """
+                CREATE SCHEMA placed; ALTER SCHEMA placed SET REPLICASET default_2;
+                CREATE TABLE placed.note (id int PRIMARY KEY, n bigint);
+                INSERT INTO placed.note SELECT g, g FROM generate_series(1, 9) g
+                """);
         }
 
         public async ValueTask DisposeAsync()

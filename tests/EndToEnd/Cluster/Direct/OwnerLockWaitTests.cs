@@ -31,11 +31,15 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
         Assert.Equal(5L, await RunAsync(holder, $"SELECT sum(n) FROM {t}"));
     }
 
-    [Fact]
-    public async Task A_transaction_keeps_its_writes_after_a_timeout_of_a_fragment()
+    [Theory]
+    [InlineData("i1", "off")]
+    [InlineData("i1", "on")]
+    [InlineData("i3", "on")]
+    public async Task A_transaction_keeps_its_writes_after_a_timeout_of_a_fragment(string instance, string direct)
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await RunAsync(client, $"SET direct_statements = {direct}");
         await RunAsync(client, $"BEGIN; UPDATE {t} SET n = 5 WHERE id = {cluster.Keys[0]}; SAVEPOINT s; SET LOCAL statement_timeout = 500");
         string slow = "repeat('a', 3000000 + n) LIKE '%' || repeat('a', 100000) || '_b%'";
         Assert.Equal("57014", await StateOfAsync(client, $"SELECT count(*) FROM {t} WHERE {slow}"));

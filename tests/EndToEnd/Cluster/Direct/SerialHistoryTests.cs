@@ -38,6 +38,9 @@ public sealed class SerialHistoryTests(DirectCluster cluster)
         "INSERT INTO {t}_child VALUES ({a}, {b}) ON CONFLICT (id) DO UPDATE SET parent = excluded.parent",
         "DELETE FROM {t}_child WHERE id IN ({a}, {b}, {c})",
         "SELECT parent FROM {t}_child WHERE id = {a}",
+        "SELECT count(*) * 1000 + coalesce(sum(n), 0) FROM {t}",
+        "UPDATE {t} SET n = n + 1 WHERE n % 3 = 0",
+        "INSERT INTO {t} SELECT k, 2 FROM (VALUES ({a}), ({b})) v (k) ORDER BY k ON CONFLICT DO NOTHING",
 
         // The session repeats this one, after its parts have locked rows.
         "SELECT count(*), pg_backend_pid() FROM (SELECT FROM {t} WHERE id IN ({a}, {b}) FOR UPDATE SKIP LOCKED) free",

@@ -62,9 +62,9 @@ public sealed class WideBlockTests(DirectCluster cluster)
     }
 
     [Theory]
-    [InlineData("SELECT sum(n) FROM {t}", "COMMIT", 2)]
+    [InlineData("SELECT sum(n), pg_backend_pid() FROM {t}", "COMMIT", 2)]
     [InlineData("SELECT 1", "ROLLBACK", 0)]
-    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g", "COMMIT", 22)]
+    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g RETURNING pg_backend_pid()", "COMMIT", 22)]
     [InlineData("PREPARE TRANSACTION '{t}'", "COMMIT PREPARED '{t}'", 2)]
     public async Task The_home_takes_over_all_its_parts(string next, string end, long sum)
     {
