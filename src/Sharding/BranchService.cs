@@ -50,6 +50,9 @@ public sealed class BranchService : IAsyncDisposable
     /// <summary>The rows here, for direct statements; null without leases.</summary>
     public IDirectRows? Direct => direct;
 
+    /// <summary>For the plans of direct statements; null without leases.</summary>
+    public ISpreadSizes? Sizes => direct?.Others.Sizes;
+
     /// <summary>Gives the instance's SQL engine, for fragments; null as long as there is none.</summary>
     public Func<IFragments?> Fragments { get; init; } = () => null;
 

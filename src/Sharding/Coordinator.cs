@@ -99,7 +99,9 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
         Gate = new UpgradeGate(() => environment.KnowsParts() && environment.AreMembersCurrent(), environment.Time);
         Locks = new LockHolders(new LockUpgrade(() => Gate.IsUpgraded));
         Marks = new Marker(this, environment, life.Token);
-        samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
+        samples = new OwnerSamples(
+            database, environment.Time, home, spaceId => IsSpread(spaceId) ? Maps.Last(spaceId) : null,
+            name => environment.AreMembersCurrent() ? Owner(name) : null, life.Token);
         deciding = new HomeDecider(this, owners, environment);
         Cuts = new CutOpener(this, deciding.Work, environment.HoldTime, environment.Random.NextInt64(long.MaxValue / 2));
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
@@ -182,24 +184,13 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public bool SpreadsTier(string tier) => environment.Tiers.PlacesIn(tier)?.Any(range => range.Owner != Home) ?? true;
 
     /// <inheritdoc/>
-    public long? EstimateRows(uint spaceId)
-    {
-        if (!IsSpread(spaceId))
-            return null;
-        if (Maps.Last(spaceId) is not { } map)
-            return 0;
-        if (map.RowsBeside(Home, Database.Statistics(spaceId).Rows) is not { } rows)
-            return samples.EstimateRows(spaceId, map);
-        samples.Forget(spaceId);
-        return rows;
-    }
+    public long EstimateRows(uint spaceId) => samples.EstimateRows(spaceId);
 
     /// <inheritdoc/>
-    public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => samples.Of(spaceId);
+    public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => samples.SampleOf(spaceId);
 
     /// <inheritdoc/>
-    public Task SampleAsync(uint spaceId, CancellationToken cancel) =>
-        IsSpread(spaceId) && Maps.Last(spaceId) is { } map && map.CountOf(Home) == 0 ? samples.AskAsync(spaceId, map, isForced: true, cancel) : Task.CompletedTask;
+    public Task SampleAsync(uint spaceId, CancellationToken cancel) => samples.AskAsync(spaceId, isForced: true, cancel);
 
     /// <inheritdoc/>
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => [.. accesses.SelectMany(access => Maps.Newest(home, access.Table).OwnersOf(access)).Distinct()];

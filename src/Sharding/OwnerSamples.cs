@@ -1,20 +1,29 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
 /// <summary>
-/// What the planner knows of tables that have no buckets at home. Buckets share rows out by a hash, so the owner with most of them stands for all.
-/// It is asked in the background, when a plan needs a table and the last answer is old. Thread-safe.
+/// What a primary's planner knows of the rows elsewhere (docs/internals/fragments.md). Buckets share rows out by a hash, so the primary's
+/// own rows stand for all. If it has too few, the other owners are asked in the background, when a plan needs the table and the last
+/// answer is old. Thread-safe.
 /// </summary>
-/// <param name="mayAsk">False while a member of the cluster does not know the question.</param>
-internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, CancellationToken life)
+/// <param name="here">The primary's replicaset, as maps name it.</param>
+/// <param name="mapOf">Gives a recent map of a table; null when the table is not spread.</param>
+/// <param name="ownerOf">Gives null while a member of the cluster does not know the question.</param>
+internal sealed class OwnerSamples(
+    Database database, TimeProvider time, string here, Func<uint, ShardMap?> mapOf, Func<string, Owner?> ownerOf, CancellationToken life)
+    : ISpreadSizes
 {
     /// <summary>Supposed until an owner has answered.</summary>
     public const long UnknownRows = 100_000;
 
     private const int SampleRows = 2000, LeastChanges = 20;
+
+    /// <summary>In a larger cluster, the owners with the most buckets stand for all.</summary>
+    private const int MostAsked = 8;
 
     private static readonly TimeSpan OldAfter = TimeSpan.FromSeconds(5), ForgottenAfter = TimeSpan.FromHours(1);
 
@@ -25,24 +34,38 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
 
     public long Bytes => tables.Sum(table => table.Value.Sample?.Bytes ?? 0);
 
-    /// <summary>Rows of the whole table. Never waits.</summary>
-    public long EstimateRows(uint spaceId, ShardMap map)
+    public long EstimateRows(uint spaceId)
     {
-        Known known = tables.GetOrAdd(spaceId, static _ => new Known());
-        long askedAt = Volatile.Read(ref known.AskedAt);
-        if ((askedAt == 0 || coordinator.Time.GetElapsedTime(askedAt) > OldAfter) && Interlocked.CompareExchange(ref known.AskedAt, coordinator.Time.GetTimestamp(), askedAt) == askedAt)
+        if (mapOf(spaceId) is not { } map)
         {
-            _ = AskAsync(spaceId, map, isForced: false, life);
+            return 0;
         }
 
-        return Volatile.Read(ref known.Rows);
+        long? scaled = map.RowsBeside(here, database.Statistics(spaceId).Rows);
+        if (HasOwnSample(spaceId, map))
+        {
+            Forget(spaceId);
+            return scaled ?? 0;
+        }
+
+        Known known = tables.GetOrAdd(spaceId, static _ => new Known());
+        long askedAt = Volatile.Read(ref known.AskedAt);
+        if ((askedAt == 0 || time.GetElapsedTime(askedAt) > OldAfter)
+            && Interlocked.CompareExchange(ref known.AskedAt, time.GetTimestamp(), askedAt) == askedAt)
+        {
+            _ = AskAsync(spaceId, isForced: false, life);
+        }
+
+        return Volatile.Read(ref known.Rows) is >= 0 and var counted ? counted : scaled ?? UnknownRows;
     }
 
-    /// <inheritdoc cref="Sql.ISpreadSizes.SampleOf"/>
-    public IReadOnlyList<byte[]>? Of(uint spaceId) =>
-        tables.TryGetValue(spaceId, out Known? known) && known.Sample is { } sample && ReferenceEquals(sample.Definition, coordinator.Database.Schema.Space(spaceId)) ? sample.Tuples : null;
+    public IReadOnlyList<byte[]>? SampleOf(uint spaceId) =>
+        tables.TryGetValue(spaceId, out Known? known) && known.Sample is { } sample
+        && ReferenceEquals(sample.Definition, database.Schema.Space(spaceId))
+            ? sample.Taken.Tuples
+            : null;
 
-    /// <summary>The home has buckets of the table, or it is not spread any more.</summary>
+    /// <summary>The primary has enough rows of the table, or it is not spread any more.</summary>
     public void Forget(uint spaceId)
     {
         if (tables.ContainsKey(spaceId))
@@ -51,33 +74,38 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         }
     }
 
-    /// <summary>Counts the rows, and takes a new sample when a fifth of them was written since the last. Never fails.</summary>
-    public async Task AskAsync(uint spaceId, ShardMap map, bool isForced, CancellationToken cancel)
+    /// <summary>Counts the rows elsewhere, and takes a new sample when a fifth of them was written since the last. Never fails.</summary>
+    public async Task AskAsync(uint spaceId, bool isForced, CancellationToken cancel)
     {
+        if (mapOf(spaceId) is not { } map || HasOwnSample(spaceId, map))
+        {
+            return;
+        }
+
         await PoolThread.Anew;
         foreach ((uint id, _) in tables.Where(other => IsUnused(other.Key, other.Value)))
         {
             Forget(id);
         }
 
-        Place? place = null;
-        try
+        SpaceDef? definition = database.Schema.Space(spaceId);
+        Answer?[] answers = await Task.WhenAll(map.Owners.Where(owner => owner != here).OrderByDescending(map.CountOf).Take(MostAsked)
+            .Select(owner => TryAskAsync(owner, spaceId, sampled: 0, cancel))).ConfigureAwait(false);
+        Answer[] counts = [.. answers.OfType<Answer>()];
+        if (counts.MaxBy(count => count.Rows) is not { } most)
         {
-            if (!cancel.IsCancellationRequested && mayAsk())
-            {
-                string owner = map.Owners.MaxBy(map.CountOf)!;
-                place = await coordinator.Owner(owner).BeginAsync(IsolationLevel.ReadCommitted, cancel).ConfigureAwait(false);
-                place.BeginStatement(statement: 1, keepsView: false, cancel);
-                await TakeAsync(place, spaceId, (double)map.BucketCount / map.CountOf(owner), isForced).ConfigureAwait(false);
-            }
+            return; // Plans go by what was known before.
         }
-        catch (Exception away) when (away is DbException or OperationCanceledException)
+
+        Known known = tables.GetOrAdd(spaceId, static _ => new Known());
+        Interlocked.CompareExchange(ref known.AskedAt, time.GetTimestamp(), 0);
+        long buckets = map.BucketCount - map.CountOf(here), counted = counts.Sum(count => map.CountOf(count.Owner));
+        Volatile.Write(ref known.Rows, counts.Sum(count => count.Rows) * buckets / counted);
+        bool isWanted = known.Sample is not { } last ? Bytes < MostBytes
+            : isForced || !ReferenceEquals(last.Definition, definition) || last.IsOutdatedBy(most);
+        if (isWanted && await TryAskAsync(most.Owner, spaceId, SampleRows, cancel).ConfigureAwait(false) is { } taken)
         {
-            // plans go by what was known before
-        }
-        finally
-        {
-            _ = place?.RollbackAsync();
+            known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, taken);
         }
     }
 
@@ -85,35 +113,54 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
 
     /// <summary>A table without a definition was dropped, unless its CREATE is still open. Such a table has no sample yet.</summary>
     private bool IsUnused(uint spaceId, Known known) =>
-        (known.AskedAt != 0 && coordinator.Time.GetElapsedTime(known.AskedAt) > ForgottenAfter)
-        || (known.Sample?.Definition is not null && coordinator.Database.Schema.Space(spaceId) is null);
+        (known.AskedAt != 0 && time.GetElapsedTime(known.AskedAt) > ForgottenAfter)
+        || (known.Sample?.Definition is not null && database.Schema.Space(spaceId) is null);
 
-    /// <param name="scale">All buckets against those of the owner.</param>
-    private async Task TakeAsync(Place place, uint spaceId, double scale, bool isForced)
+    private bool HasOwnSample(uint spaceId, ShardMap map) => map.Owners.Contains(here)
+        && (map.Owners.Count == 1 || database.Statistics(spaceId).Rows >= ISpreadSizes.LeastRows);
+
+    /// <summary>Returns null when the owner is away.</summary>
+    /// <param name="sampled">The number of tuples that are wanted.</param>
+    private async Task<Answer?> TryAskAsync(string name, uint spaceId, int sampled, CancellationToken cancel)
     {
-        Known known = tables.GetOrAdd(spaceId, static _ => new Known());
-        Interlocked.CompareExchange(ref known.AskedAt, coordinator.Time.GetTimestamp(), 0);
-        SpaceDef? definition = coordinator.Database.Schema.Space(spaceId);
-        BranchSample now = await place.AskAsync(branch => branch.SampleAsync(spaceId, 0)).ConfigureAwait(false);
-        Volatile.Write(ref known.Rows, (long)(now.Rows * scale));
-        if (known.Sample is null && Bytes >= MostBytes)
+        Place? place = null;
+        try
         {
-            return;
-        }
+            if (cancel.IsCancellationRequested || ownerOf(name) is not { } owner)
+            {
+                return null;
+            }
 
-        if (isForced || known.Sample is not { } last || !ReferenceEquals(last.Definition, definition) || Math.Abs(now.Writes - last.Writes) >= LeastChanges + (last.Rows / 5))
+            place = await owner.BeginAsync(IsolationLevel.ReadCommitted, cancel).ConfigureAwait(false);
+            place.BeginStatement(statement: 1, keepsView: false, cancel);
+            return await place.AskAsync(async branch =>
+            {
+                BranchSample now = await branch.SampleAsync(spaceId, sampled).ConfigureAwait(false);
+                return new Answer(name, now.Rows, now.Writes, Split(now.Tuples));
+            }).ConfigureAwait(false);
+        }
+        catch (Exception away) when (away is DbException or OperationCanceledException)
         {
-            List<byte[]> tuples = await place.AskAsync(async branch => Split((await branch.SampleAsync(spaceId, SampleRows).ConfigureAwait(false)).Tuples)).ConfigureAwait(false);
-            known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, now.Rows, now.Writes, tuples);
+            return null;
+        }
+        finally
+        {
+            _ = place?.RollbackAsync();
         }
     }
 
     /// <param name="Rows">At the owner, as <paramref name="Writes"/>.</param>
-    private sealed record Sample(SpaceDef? Definition, long Rows, long Writes, List<byte[]> Tuples)
+    private sealed record Answer(string Owner, long Rows, long Writes, List<byte[]> Tuples);
+
+    private sealed record Sample(SpaceDef? Definition, Answer Taken)
     {
         private const int BytesOfArray = 40;
 
-        public long Bytes { get; } = Tuples.Sum(tuple => (long)tuple.Length + BytesOfArray);
+        public long Bytes { get; } = Taken.Tuples.Sum(tuple => (long)tuple.Length + BytesOfArray);
+
+        /// <summary>Owners of about the same size may take turns in having the most rows. That alone outdates nothing.</summary>
+        public bool IsOutdatedBy(Answer now) =>
+            Math.Abs(now.Owner == Taken.Owner ? now.Writes - Taken.Writes : now.Rows - Taken.Rows) >= LeastChanges + (Taken.Rows / 5);
     }
 
     private sealed class Known
@@ -121,7 +168,8 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         /// <summary>A timestamp; 0 before the first question.</summary>
         public long AskedAt;
 
-        public long Rows = UnknownRows;
+        /// <summary>Those elsewhere; negative before the first answer.</summary>
+        public long Rows = -1;
 
         public volatile Sample? Sample;
     }

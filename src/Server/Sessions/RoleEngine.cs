@@ -53,7 +53,7 @@ internal sealed class RoleEngine(
             FollowsArchive = beside is StandbyFollower,
             HoldsGlobalRowsOnly = !isHome,
             Shards = coordinator,
-            Sizes = coordinator is null ? new CopiedSizes(path.Database, member.Self.ReplicasetName) : null,
+            Sizes = (beside as BranchService)?.Sizes,
             ExchangePeers = spread.ExchangePeers(),
         }, path, coordinator));
     }

@@ -96,8 +96,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
             return known.Map;
         }
 
-        using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        ShardMap? map = Others.Maps.Find(look, spaceId);
+        ShardMap? map = Others.MapIn(Reign.Database, spaceId);
         maps.SweepIfDue(Reign.Database, static database => database.Schema);
         maps.Put(spaceId, (period, map));
         return map;

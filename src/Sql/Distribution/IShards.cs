@@ -16,7 +16,7 @@ public interface IShards : ISpreadAccess, ISpreadSizes
     /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
     bool SpreadsTier(string tier) => false;
 
-    /// <summary>Counts and samples a table that has no buckets at the home. Does nothing when its owner is away.</summary>
+    /// <summary>Counts and samples a table that has too few rows at the home. It leaves out owners that are away.</summary>
     Task SampleAsync(uint spaceId, CancellationToken cancel);
 
     /// <summary>Replicasets that a statement would ask, by the newest maps; for EXPLAIN.</summary>

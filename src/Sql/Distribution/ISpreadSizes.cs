@@ -3,12 +3,15 @@ namespace Picodata.Sql;
 /// <summary>What the planner knows of the rows that other replicasets have. No call waits. Thread-safe.</summary>
 public interface ISpreadSizes
 {
-    /// <summary>Estimates the rows of a table at other replicasets. Null for a table that is not spread.</summary>
-    long? EstimateRows(uint spaceId);
+    /// <summary>Fewer rows are no sample.</summary>
+    const int LeastRows = 20;
+
+    /// <summary>Estimates the rows of a table at other replicasets. Gives 0 for a table that is not spread.</summary>
+    long EstimateRows(uint spaceId);
 
     /// <summary>
-    /// Tuples from all over a table that has no buckets here. It is the same list until the table has changed much. Null for other
-    /// tables, and while there is no sample.
+    /// Tuples from another replicaset, for a table that has too few rows here. It is the same list until the table has changed much.
+    /// Null for other tables, and while there is no sample.
     /// </summary>
     IReadOnlyList<byte[]>? SampleOf(uint spaceId);
 }

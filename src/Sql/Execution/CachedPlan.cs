@@ -28,6 +28,9 @@ internal sealed class CachedPlan
     /// <summary>Rows of the tables when it was planned.</summary>
     public required (uint Space, long Rows)[] Sizes { get; init; }
 
+    /// <summary>Where these sizes come from.</summary>
+    public required StatisticsCache Tables { get; init; }
+
     /// <summary>What its estimates rest on.</summary>
     public TableStatistics[] Statistics { get; init; } = [];
 
@@ -124,7 +127,7 @@ internal sealed class CachedPlan
     /// for it is asked on
     /// every execution.
     /// </summary>
-    public bool IsStale(StatisticsCache tables)
+    public bool IsStale()
     {
         if (SpreadAccesses is { IsStale: true })
         {
@@ -139,7 +142,7 @@ internal sealed class CachedPlan
 
         foreach ((uint space, long planned) in Sizes)
         {
-            long now = tables.RowsOf(space);
+            long now = Tables.RowsOf(space);
             if ((now > 1000 || planned > 1000) && (now > planned * 4 || now * 4 < planned))
             {
                 return true;

@@ -99,7 +99,7 @@ public sealed record SqlEngineOptions
     /// <summary>The way to rows on other replicasets; null where all rows are here.</summary>
     public IShards? Shards { get; init; }
 
-    /// <summary>The sizes of spread tables, for an engine of a cluster that has no <see cref="Shards"/>.</summary>
+    /// <summary>The sizes of spread tables, at a primary outside the home.</summary>
     public ISpreadSizes? Sizes { get; init; }
 
     /// <summary>The way to rows that other replicasets send to this one; null where all rows are here.</summary>

@@ -53,14 +53,18 @@ public sealed class RetainedMemoryTests
     public async Task Samples_have_a_limit_and_end_with_their_tables()
     {
         await using TestShards shards = await OneMomentTests.StartAsync();
-        ShardMap atEast = ShardMap.Whole(30, "east");
-        var full = new OwnerSamples(shards.Coordinator, () => true, default) { MostBytes = 0 };
-        await full.AskAsync(TestShards.Table, atEast, isForced: true, default);
-        Assert.Null(full.Of(TestShards.Table));
-        Assert.InRange(full.EstimateRows(TestShards.Table, atEast), 1, OwnerSamples.UnknownRows - 1);
+        OwnerSamples Samples(long bytes) =>
+            new(shards.Database, TimeProvider.System, "home", _ => ShardMap.Whole(30, "east"), shards.Coordinator.Owner, default)
+            {
+                MostBytes = bytes,
+            };
+        OwnerSamples full = Samples(0);
+        await full.AskAsync(TestShards.Table, isForced: true, default);
+        Assert.Null(full.SampleOf(TestShards.Table));
+        Assert.InRange(full.EstimateRows(TestShards.Table), 1, OwnerSamples.UnknownRows - 1);
 
-        var samples = new OwnerSamples(shards.Coordinator, () => true, default);
-        await samples.AskAsync(TestShards.Table, atEast, isForced: true, default);
+        OwnerSamples samples = Samples(1 << 20);
+        await samples.AskAsync(TestShards.Table, isForced: true, default);
         Assert.NotEqual(0, samples.Bytes);
         using (Transaction drop = shards.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
         {
@@ -68,7 +72,7 @@ public sealed class RetainedMemoryTests
             drop.Commit();
         }
 
-        await samples.AskAsync(TestShards.Table + 1, atEast, isForced: false, new CancellationToken(canceled: true));
+        await samples.AskAsync(TestShards.Table + 1, isForced: false, new CancellationToken(canceled: true));
         Assert.Equal(0, samples.Bytes);
     }
 

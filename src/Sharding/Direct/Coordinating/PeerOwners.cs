@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
@@ -32,7 +33,12 @@ internal sealed class PeerOwners : IAsyncDisposable
         streams = new Owners(peers.Network, options, log);
         streams.Ask(reign.Decisions, isUpgraded: () => true);
         known = new KnownOwners(streams, Environment, life.Token);
+        Sizes = new OwnerSamples(
+            reign.Database, reign.Time, Replicaset, spaceId => MapIn(reign.Database, spaceId),
+            name => peers.AreAllUpgraded() ? Owner(name) : null, life.Token);
     }
+
+    public OwnerSamples Sizes { get; }
 
     public CoordinatorEnvironment Environment { get; }
 
@@ -62,6 +68,13 @@ internal sealed class PeerOwners : IAsyncDisposable
     public bool IsHome(string replicaset) => replicaset == peers.Home();
 
     public Owner Owner(string name) => known.Get(name);
+
+    /// <summary>The map of a table in the copy of global rows; null when it has none.</summary>
+    public ShardMap? MapIn(Database copy, uint spaceId)
+    {
+        using Transaction look = copy.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return Maps.Find(look, spaceId);
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -7,15 +7,12 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here stand for all; where there are none, an owner's do. Thread-safe.
+/// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here stand for all; where there are too few, an owner's do. Thread-safe.
 /// </summary>
 /// <param name="shards">Null where only the rows here count.</param>
 internal sealed class TableStatistics(Database database, TableDef table, ISpreadSizes? shards)
 {
-    /// <summary>Fewer rows are no sample.</summary>
-    public const int LeastRows = 20;
-
-    private const int SampleRows = 2000, LeastChanges = 20, LongestText = 64;
+    private const int SampleRows = 2000, LeastRows = ISpreadSizes.LeastRows, LeastChanges = 20, LongestText = 64;
 
     /// <summary>Bytes of rows that are decoded for one column at most.</summary>
     private const int SampleBytes = 8 << 20;
@@ -40,7 +37,7 @@ internal sealed class TableStatistics(Database database, TableDef table, ISpread
     public void Discard() => isDiscarded = true;
 
     /// <summary>Null for a table of a few rows, and for types with large or unordered values.</summary>
-    public ColumnStatistics? Column(int ordinal) => (ofOwner?.Count ?? start.Rows) < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
+    public ColumnStatistics? Column(int ordinal) => (ofOwner?.Count ?? 0) + start.Rows < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
 
     private ColumnStatistics? Sample(int ordinal)
     {
@@ -82,21 +79,10 @@ internal sealed class TableStatistics(Database database, TableDef table, ISpread
 /// <param name="shards">Null where only the rows here count.</param>
 internal sealed class StatisticsCache(Database database, ISpreadSizes? shards)
 {
-    private const long RowsWithoutSample = 100;
-
     private readonly ConditionalWeakTable<TableDef, TableStatistics> tables = [];
 
-    /// <summary>
-    /// Estimates the rows of a table for a plan. A few rows here are no sample: one distribution key elsewhere may have millions. A plan
-    /// for an empty table would then compare every pair of rows.
-    /// </summary>
-    public long RowsOf(uint space)
-    {
-        long here = database.Statistics(space).Rows;
-        return shards?.EstimateRows(space) is not { } elsewhere ? here
-            : here < TableStatistics.LeastRows && shards.SampleOf(space) is null ? Math.Max(here + elsewhere, RowsWithoutSample)
-            : here + elsewhere;
-    }
+    /// <summary>Estimates the rows of a table for a plan.</summary>
+    public long RowsOf(uint space) => database.Statistics(space).Rows + (shards?.EstimateRows(space) ?? 0);
 
     public TableStatistics Of(TableDef table)
     {

@@ -52,8 +52,8 @@ internal sealed class SessionPlans(
     {
         StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader)
-            && !kept.IsStale(engine.Statistics) && kept.Settings.Rules == settings.Types.Rules)
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale()
+            && kept.Settings.Rules == settings.Types.Rules)
         {
             return kept;
         }
@@ -117,7 +117,7 @@ internal sealed class SessionPlans(
 
     /// <summary>The cached plan of the normalized text; null when there is none.</summary>
     public PlannedStatement? KeptPlan() =>
-        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(engine.Statistics)
+        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale()
         ? new PlannedStatement(found.Statement, [.. found.ParameterTypes], null) { Plan = found }
         : null;
 
@@ -250,9 +250,11 @@ internal sealed class SessionPlans(
     }
 
     /// <param name="isWide">The plan may read at other replicasets.</param>
+    private StatisticsCache StatisticsOf(bool isWide) => isWide ? engine.WholeStatistics : engine.Statistics;
+
     private (Planner Planner, PlanNode Root) Plan(BoundStatement bound, bool isWide)
     {
-        StatisticsCache statistics = isWide ? engine.WholeStatistics : engine.Statistics;
+        StatisticsCache statistics = StatisticsOf(isWide);
         var planner = new Planner(statistics.RowsOf, isWide ? spread : null)
         {
             Statistics = statistics.Of,
@@ -321,7 +323,8 @@ internal sealed class SessionPlans(
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.AllAccesses.Select(access => access.Relation).OfType<TableDef>()
-                .Select(table => (table.SpaceId, engine.Statistics.RowsOf(table.SpaceId)))],
+                .Select(table => (table.SpaceId, StatisticsOf(isWide).RowsOf(table.SpaceId)))],
+            Tables = StatisticsOf(isWide),
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }

@@ -26,10 +26,10 @@ internal sealed class HomeShards(Database database) : IShards
     /// <summary>Called while a statement is planned.</summary>
     public Action Planning { get; set; } = () => { };
 
-    public long? EstimateRows(uint spaceId)
+    public long EstimateRows(uint spaceId)
     {
         Planning();
-        return IsSpread(spaceId) ? 0 : null;
+        return 0;
     }
 
     public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => null;

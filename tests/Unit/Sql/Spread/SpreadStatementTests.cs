@@ -65,7 +65,9 @@ public sealed class SpreadStatementTests
     [InlineData("insert into t values (1007, 1, '') returning k", "(1007)")]
     public async Task One_key_concerns_one_place(string sql, string expected)
     {
-        (SpreadPlaces places, SqlClient client) = await OpenAsync($"{Setup}; {Parts}");
+        // With a few rows at the home, the planner would ask the owners for theirs.
+        const string more = "insert into t select generate_series(41, 300); insert into u select 1, generate_series(41, 300)";
+        (SpreadPlaces places, SqlClient client) = await OpenAsync($"{Setup}; {Parts}; {more}");
         await using (places)
         await using (client)
         {
