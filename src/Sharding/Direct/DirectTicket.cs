@@ -95,7 +95,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     {
         bool keepsTooMuch = Reign.Buckets.Now.Last.Number - atStart.Last.Number > MostPrepared;
         atStart = keepsTooMuch ? PreparedBuckets.Look.Forgotten : atStart;
-        return (keepsTooMuch && !isSealed) || !MayHold || MeetsClaim(local) ? HomeReason.Unavailable
+        return (!isSealed && (keepsTooMuch || MeetsClaim(local))) || !MayHold ? HomeReason.Unavailable
             : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
             : null;
     }
@@ -208,7 +208,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         : Reign.CommitAloneAsync(
             (Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit());
 
-    /// <summary>Only the home's own search for deadlocks sees the waits of its table locks.</summary>
+    /// <summary>Only the home's own search for deadlocks sees the waits of its table locks. A sealed query is in no cycle.</summary>
     private static bool MeetsClaim(Transaction? local) =>
 #if PLANTED_BUGS
         !PlantedBugs.WaitsBeforeClaim &&

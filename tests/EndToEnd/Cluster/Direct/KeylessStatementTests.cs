@@ -96,6 +96,55 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
         });
     }
 
+    [Theory]
+    [InlineData("true")]
+    [InlineData("id = 1")]
+    public async Task DDL_on_its_table_waits_for_a_long_query(string rows)
+    {
+        await Cluster.UntilAsync("the query has been direct all the time", async () =>
+        {
+            await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
+            await RunAsync(client, "CREATE TABLE doomed (id int PRIMARY KEY); INSERT INTO doomed VALUES (1)");
+            string query = $"SELECT count(*) + (SELECT 0 FROM pg_sleep(3)) FROM doomed WHERE {rows}";
+            await Cluster.UntilAsync(
+                "it is spread", async () => await RunAsync(client, query.Replace("(3)", "(0)")) is 1L && await WasDirectAsync(client));
+            Task<string> running = Outcome.OfAsync(client, query);
+            string locks = $"SELECT count(*) FROM pg_locks WHERE pid = {client.ProcessID} AND relation = 'doomed'::regclass";
+            await Cluster.UntilAsync("it runs", async () => running.IsCompleted || await Cluster["i1"].ScalarAsync(locks) is not 0L);
+
+            await Cluster["i1"].ScalarAsync("DROP TABLE doomed");
+
+            return await running == "1" & await WasDirectAsync(client);
+        });
+    }
+
+    /// <summary>One of the two owners has almost no rows of these tables. A nested loop would take minutes.</summary>
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task One_large_key_does_not_make_a_join_quadratic(string instance)
+    {
+        await using NpgsqlConnection client = await Cluster[instance].OpenAsync();
+        await RunAsync(client, "SET statement_timeout = '20s'");
+
+        object? pairs = await RunAsync(
+            client, "SELECT count(*) FROM skewed a JOIN skewed b ON a.n = b.n WHERE a.state = 'new' AND b.state = 'new' AND a.n > 2");
+
+        Assert.Equal(59_998L, pairs);
+    }
+
+    /// <summary>A guess of its size would send the query to the home, for its many results.</summary>
+    [Fact]
+    public async Task An_owner_learns_the_size_of_a_table_that_is_placed_elsewhere()
+    {
+        await using NpgsqlConnection client = await Cluster["i3"].OpenAsync();
+
+        await Cluster.UntilAsync("the query is direct", async () =>
+            await RunAsync(client, "SELECT l.id FROM large l JOIN placed.note p ON l.id = p.n ORDER BY 1") is 1
+            && await WasDirectAsync(client));
+    }
+
     [Fact]
     public async Task A_foreign_key_finds_children_at_all_owners()
     {
@@ -185,6 +234,9 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
                 CREATE TABLE rate (id int PRIMARY KEY, n int) DISTRIBUTED GLOBALLY; INSERT INTO rate VALUES (1, 0);
                 CREATE TABLE large (id int PRIMARY KEY, other int);
                 INSERT INTO large SELECT g, 150001 - g FROM generate_series(1, 150000) g;
+                CREATE TABLE skewed (tenant int, id int, n int, state text, PRIMARY KEY (tenant, id)) DISTRIBUTED BY (tenant);
+                INSERT INTO skewed
+                SELECT t, g, g, 'new' FROM generate_series(1, 30) t, generate_series(1, CASE t WHEN 5 THEN 60000 ELSE 2 END) g;
                 CREATE TABLE padded (code char(5) PRIMARY KEY, n bigint);
                 INSERT INTO padded SELECT 'c' || g, g FROM generate_series(1, 30) g;
                 CREATE TABLE words (id int PRIMARY KEY, kind int, word text COLLATE "sv-x-icu", rank int);
