@@ -30,7 +30,7 @@ insert into full_item (id, name) values (1, 'twice');
 insert into full_item (id, name) values (1, 'x') on conflict (id) do update set name = 'y';
 delete from full_item;
 update full_item set word = 'two' where id = 2 returning id, name, word, (select word from kind where word <> full_item.word);
-update full_item f set name = f.name || k.word from kind k where k.id = f.id returning f.name, f.letters, k.word, (select count(*) from kind where id < f.letters - 4);
+update full_item f set name = f.name || k.word from kind k where k.id = f.id and k.id = {{1|2}} returning f.name, f.letters, k.word, (select count(*) from kind where id < f.letters - 4);
 update full_item set (name, word) = (select 'sub', 'one'), letters = default where letters = 2 and id in (select 3);
 update full_item set name = 'skip';
 update full_item set id = id + 10 where false;
