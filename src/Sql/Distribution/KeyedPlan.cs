@@ -69,7 +69,7 @@ internal sealed class KeyedPlan
     /// <summary>It writes or locks rows.</summary>
     public required bool Writes { get; init; }
 
-    /// <summary>Returns null for any other plan.</summary>
+    /// <summary>Returns null for a plan that only the home can run.</summary>
     /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
     public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)

@@ -7,7 +7,8 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here stand for all; where there are too few, an owner's do. Thread-safe.
+/// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here
+/// stand for all; where there are too few, an owner's do. Thread-safe.
 /// </summary>
 /// <param name="shards">Null where only the rows here count.</param>
 internal sealed class TableStatistics(Database database, TableDef table, ISpreadSizes? shards)
@@ -37,7 +38,8 @@ internal sealed class TableStatistics(Database database, TableDef table, ISpread
     public void Discard() => isDiscarded = true;
 
     /// <summary>Null for a table of a few rows, and for types with large or unordered values.</summary>
-    public ColumnStatistics? Column(int ordinal) => (ofOwner?.Count ?? 0) + start.Rows < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
+    public ColumnStatistics? Column(int ordinal) =>
+        (ofOwner?.Count ?? 0) + start.Rows < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
 
     private ColumnStatistics? Sample(int ordinal)
     {
