@@ -64,6 +64,15 @@ public static class DirectLocking
         }
     }
 
+    /// <summary>The tickets of the direct transactions, at any replicaset, whose table locks keep a session waiting.</summary>
+    /// <param name="direct">Gives these locks. It is called only while the transaction waits for a table.</param>
+    public static IEnumerable<long> DirectTableBlockers(this Transaction waiter, Func<List<TicketLock>> direct) =>
+        from wanted in waiter.TableLocks()
+        where !wanted.IsGranted
+        from held in direct()
+        where held.SpaceId == wanted.SpaceId && (TableLock.ConflictsOf(wanted.Mode, waiter.IsBranch) & TableLock.Bit(held.Mode)) != 0
+        select held.Ticket;
+
     /// <summary>True when the transaction waits for a table, or is in the way of a request for one.</summary>
     public static bool MeetsTableWait(this Transaction transaction)
     {

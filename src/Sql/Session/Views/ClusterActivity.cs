@@ -95,7 +95,11 @@ internal sealed class ClusterActivity(
         {
             // A conflict does not name all direct transactions, but their owners can.
             IShards shards = engine.Options.Shards!;
-            long[] named = [.. shards.TicketsAwaitedBy(own), .. own.Blockers().Select(here => here.Ticket).Where(ticket => ticket < 0)];
+            long[] named =
+            [
+                .. shards.TicketsAwaitedBy(own), .. own.Blockers().Select(here => here.Ticket).Where(ticket => ticket < 0),
+                .. own.DirectTableBlockers(() => Ask().Locks),
+            ];
             return !named.Contains(0)
                 ? named
                 : [.. named, .. Ask().Waits.Where(wait => shards.HoldersOf([wait.Waiter]).Contains(own)).Select(wait => wait.Holder)];

@@ -109,12 +109,18 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
             await Cluster.UntilAsync(
                 "it is spread", async () => await RunAsync(client, query.Replace("(3)", "(0)")) is 1L && await WasDirectAsync(client));
             Task<string> running = Outcome.OfAsync(client, query);
-            string locks = $"SELECT count(*) FROM pg_locks WHERE pid = {client.ProcessID} AND relation = 'doomed'::regclass";
+            int pid = client.ProcessID;
+            string locks = $"SELECT count(*) FROM pg_locks WHERE pid = {pid} AND relation = 'doomed'::regclass";
             await Cluster.UntilAsync("it runs", async () => running.IsCompleted || await Cluster["i1"].ScalarAsync(locks) is not 0L);
 
-            await Cluster["i1"].ScalarAsync("DROP TABLE doomed");
+            Task dropping = Cluster["i1"].ScalarAsync("DROP TABLE doomed");
 
-            return await running == "1" & await WasDirectAsync(client);
+            bool isNamed = false;
+            string blocked = $"SELECT count(*) FROM pg_stat_activity WHERE {pid} = ANY (pg_blocking_pids(pid))";
+            await Cluster.UntilAsync("the query is named or over", async () =>
+                running.IsCompleted || (isNamed = await Cluster["i1"].ScalarAsync(blocked) is 1L));
+            await dropping;
+            return isNamed & await running == "1" & await WasDirectAsync(client);
         });
     }
 
