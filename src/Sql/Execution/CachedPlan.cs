@@ -25,11 +25,7 @@ internal sealed class CachedPlan
 
     public required IReadOnlyList<ResultColumn>? Columns { get; init; }
 
-    /// <summary>Rows of the tables when it was planned.</summary>
-    public required (uint Space, long Rows)[] Sizes { get; init; }
-
-    /// <summary>Where these sizes come from.</summary>
-    public required StatisticsCache Tables { get; init; }
+    public required PlannedSizes Sizes { get; init; }
 
     /// <summary>What its estimates rest on.</summary>
     public TableStatistics[] Statistics { get; init; } = [];
@@ -85,7 +81,7 @@ internal sealed class CachedPlan
     public uint[] LockedParents { get; init; } = [];
 
     /// <summary>Of all tables that it names.</summary>
-    public uint[] Spaces => field ??= [.. Sizes.Select(table => table.Space)];
+    public uint[] Spaces => field ??= [.. Sizes.Spaces];
 
     /// <summary>Of the tables whose rows it writes or locks.</summary>
     public uint[] LockedSpaces => field ??= [.. Bound.AllAccesses.Where(
@@ -140,15 +136,6 @@ internal sealed class CachedPlan
             return false;
         }
 
-        foreach ((uint space, long planned) in Sizes)
-        {
-            long now = Tables.RowsOf(space);
-            if ((now > 1000 || planned > 1000) && (now > planned * 4 || now * 4 < planned))
-            {
-                return true;
-            }
-        }
-
-        return HasOldStatistics;
+        return Sizes.HaveChanged || HasOldStatistics;
     }
 }

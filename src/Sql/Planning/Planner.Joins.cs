@@ -207,7 +207,8 @@ public sealed partial class Planner
             double cost = path.Cost + unit.Cost + (unit.Rows * HashBuildCost) + (left * HashProbeCost) + (Math.Min(rows, limit) * 0.2);
 
             // a loop saves little where the estimate of few rows is right, and takes quadratic time where it is wrong
-            bool mayBeMany = hasSpreadTables || unit.BaseRows > FewRows || (unit.Table is null && unit.Cost > FewRows);
+            // With spread tables, a few large distribution keys can make any estimate far too low.
+            bool mayBeMany = spreadTables is not null || unit.BaseRows > FewRows || (unit.Table is null && unit.Cost > FewRows);
             best = cost < best.Cost || mayBeMany ? join with { Method = JoinMethod.Hash, Cost = cost } : best;
             cost -= (unit.Rows - left) * (HashBuildCost - HashProbeCost);
             if (cost < best.Cost && path is { Before: not null, IsOrdered: false } && unit.Rows > FewRows && !IsSpread(unit.Table)

@@ -5,9 +5,6 @@ namespace Picodata.Sql;
 // What a condition says of one column holds for those that are joined to it: a.k = 7 AND a.k = b.k says b.k = 7. With spread tables that tells the one place where the rows of both are.
 public sealed partial class Planner
 {
-    /// <summary>True once it has met a table with rows elsewhere. A few large keys can make its estimates far too low.</summary>
-    private bool hasSpreadTables;
-
     /// <summary>The plan may run as a direct statement, which has to name the distribution key of each table.</summary>
     public bool IsForOwner { get; init; }
 
@@ -37,7 +34,6 @@ public sealed partial class Planner
             return;
         }
 
-        hasSpreadTables = spreadTables is not null;
         for (int found = -1; found != block.Terms.Count;)
         {
             found = block.Terms.Count;

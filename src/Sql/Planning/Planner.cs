@@ -27,7 +27,7 @@ public sealed partial class Planner
     private int nextCte;
 
     /// <param name="estimateRows">Rows of a space, roughly (<see cref="Storage.Transaction.EstimateRows"/>); only asked where it can matter.</param>
-    /// <param name="spreadTables">Null when no rows are at other replicasets.</param>
+    /// <param name="spreadTables">Null when the statement has no rows at other replicasets.</param>
     public Planner(Func<uint, long> estimateRows, ISpreadTables? spreadTables = null)
     {
         Partitions = new PartitionCosts(this, estimateRows);

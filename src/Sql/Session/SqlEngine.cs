@@ -39,8 +39,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Parameters = new EngineParameters(database, options, committed);
         Sessions = new SessionRegistry(committed, options.ClientMemory, ids, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
-        Statistics = new StatisticsCache(database, options.Shards);
-        WholeStatistics = options.Sizes is { } sizes ? new StatisticsCache(database, sizes) : Statistics;
+        Statistics = new StatisticsCache(database, options.Shards, options.Sizes is { } sizes ? new(database, sizes) : null);
         Fragments = new FragmentRunner(database, options, committed, Parameters, time, Statistics.Of, planBudget);
         Quota = new ThreadQuota(options.MostThreads);
     }
@@ -66,9 +65,6 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     /// <summary>Outside the home, these count only this replicaset's rows.</summary>
     internal StatisticsCache Statistics { get; }
-
-    /// <summary>For plans that read at several replicasets.</summary>
-    internal StatisticsCache WholeStatistics { get; }
 
     /// <summary>Half of the threads that the pool gives without hesitation (<c>InstanceHost</c>).</summary>
     internal PoolSeats Seats { get; } = new(16);

@@ -79,9 +79,12 @@ internal sealed class TableStatistics(Database database, TableDef table, ISpread
 
 /// <summary>The statistics of an instance's tables. They are in memory only and go with a table's definition. Thread-safe.</summary>
 /// <param name="shards">Null where only the rows here count.</param>
-internal sealed class StatisticsCache(Database database, ISpreadSizes? shards)
+internal sealed class StatisticsCache(Database database, ISpreadSizes? shards, StatisticsCache? whole = null)
 {
     private readonly ConditionalWeakTable<TableDef, TableStatistics> tables = [];
+
+    /// <summary>Those for plans that read at several replicasets. At the home they are the same.</summary>
+    public StatisticsCache Whole => whole ?? this;
 
     /// <summary>Estimates the rows of a table for a plan.</summary>
     public long RowsOf(uint space) => database.Statistics(space).Rows + (shards?.EstimateRows(space) ?? 0);

@@ -12,7 +12,10 @@ namespace Picodata.Sql;
 internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal) : ISpreadAccess
 {
     private Run? running;
-    private int plansRun;
+    private bool hasRunPlan;
+
+    /// <summary>True when the last plan is the round's first, only reads, and may take long.</summary>
+    private bool maySeal;
 
     /// <summary>True until a round that was placed without a key has used spread rows.</summary>
     private bool mayTravel;
@@ -34,7 +37,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
     public void End()
     {
-        (running, plansRun) = (null, 0);
+        (running, hasRunPlan) = (null, false);
         Draws.End();
     }
 
@@ -67,19 +70,20 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
         // The limits of a round would end it later, and the work would be done twice.
         refusal.Require(plan.Keyed.UnkeyedRows <= KeyedPlan.MostRows || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
-        if (!plan.IsBrief || (plansRun > 0 && !isNested))
+        if (!plan.IsBrief || (hasRunPlan && !isNested))
         {
             run.Watch.Start();
         }
 
-        plansRun++;
+        maySeal = !hasRunPlan && !isNested && plan is { IsBrief: false, CallsRoutines: false, Keyed: { Writes: false, Draws: false } };
+        hasRunPlan = true;
         Draws.BeginStatement();
     }
 
     /// <summary>Call this when a plan has begun at all places. A long query is not repeated for changes that it cannot see.</summary>
-    public void NoteBegun(CachedPlan plan, Transaction local, bool isNested)
+    public void NoteBegun(Transaction local)
     {
-        if (plan is { IsBrief: false, CallsRoutines: false, Keyed: { Writes: false, Draws: false } } && plansRun == 1 && !isNested)
+        if (maySeal)
         {
             local.OpenView();
             Ticket.Seal();

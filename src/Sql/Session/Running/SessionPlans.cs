@@ -249,13 +249,17 @@ internal sealed class SessionPlans(
         return new Binder(isStoredText ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared, options);
     }
 
+    private static IEnumerable<TableDef> TablesOf(BoundStatement bound) =>
+        bound.AllAccesses.Select(access => access.Relation).OfType<TableDef>();
+
     /// <param name="isWide">The plan may read at other replicasets.</param>
-    private StatisticsCache StatisticsOf(bool isWide) => isWide ? engine.WholeStatistics : engine.Statistics;
+    private StatisticsCache StatisticsOf(bool isWide) => isWide ? engine.Statistics.Whole : engine.Statistics;
 
     private (Planner Planner, PlanNode Root) Plan(BoundStatement bound, bool isWide)
     {
         StatisticsCache statistics = StatisticsOf(isWide);
-        var planner = new Planner(statistics.RowsOf, isWide ? spread : null)
+        bool hasSpread = isWide && TablesOf(bound).Any(table => table.Holders.Append(table).Any(spread.IsSpread));
+        var planner = new Planner(statistics.RowsOf, hasSpread ? spread : null)
         {
             Statistics = statistics.Of,
             IsForOwner = transaction.IsDirect,
@@ -322,9 +326,7 @@ internal sealed class SessionPlans(
             Obstacle = obstacle,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
-            Sizes = [.. bound.AllAccesses.Select(access => access.Relation).OfType<TableDef>()
-                .Select(table => (table.SpaceId, StatisticsOf(isWide).RowsOf(table.SpaceId)))],
-            Tables = StatisticsOf(isWide),
+            Sizes = new PlannedSizes(StatisticsOf(isWide), TablesOf(bound)),
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }

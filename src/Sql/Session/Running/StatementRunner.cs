@@ -348,8 +348,7 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            bool isNested = frame.Call is not null || planned.IsOfKey;
-            direct?.Admit(plan, isNested);
+            direct?.Admit(plan, isNested: frame.Call is not null || planned.IsOfKey);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -370,10 +369,9 @@ internal sealed class StatementRunner(
                 continue;
             }
 
-            direct?.NoteBegun(plan, current, isNested);
             clock.Runs(plan.Plan.IsWrite || plan.Bound.HasWritingCtes, isLocal: context.Spread is null);
             PrepareCalls(plan, context);
-            await (direct is not null && plan.Keyed!.Draws ? PrepareDrawsAsync(plan.Keyed) : default).ConfigureAwait(false);
+            await (direct is null ? default : BeginDirectAsync(plan.Keyed!, current)).ConfigureAwait(false);
             await threads.ReachRows;
             int told = notices.Count;
             effects.Mark(plan.CallsRoutines);
@@ -405,8 +403,14 @@ internal sealed class StatementRunner(
         evaluation.Feature<RoutineCalls>().InKeyAction(() => plan.Plan.Execute(context));
 
     /// <summary>A draw at another replicaset may wait for the home. Unless it can be made now, it needs a thread that may block.</summary>
-    private ValueTask PrepareDrawsAsync(KeyedPlan keyed)
+    private ValueTask BeginDirectAsync(KeyedPlan keyed, Transaction current)
     {
+        if (!keyed.Draws)
+        {
+            direct!.NoteBegun(current);
+            return default;
+        }
+
         transaction.WaitsForOwners |= keyed.LeadingDraw == 0 || frame.Call is not null;
         return transaction.WaitsForOwners ? default : direct!.Draws.DrawAheadAsync(sequences.FindToDraw(keyed.LeadingDraw));
     }
