@@ -28,6 +28,7 @@ internal sealed class OwnerSamples(
     private static readonly TimeSpan OldAfter = TimeSpan.FromSeconds(5), ForgottenAfter = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<uint, Known> tables = new();
+    private long questions;
 
     /// <summary>Once the samples take so much memory, further tables are planned without one.</summary>
     public long MostBytes { get; init; } = 32L << 20;
@@ -41,8 +42,9 @@ internal sealed class OwnerSamples(
             return 0;
         }
 
-        long? scaled = map.RowsBeside(here, database.Statistics(spaceId).Rows);
-        if (HasOwnSample(spaceId, map))
+        long own = database.Statistics(spaceId).Rows;
+        long? scaled = map.RowsBeside(here, own);
+        if (HasOwnSample(map, own))
         {
             Forget(spaceId);
             return scaled ?? 0;
@@ -65,23 +67,15 @@ internal sealed class OwnerSamples(
             ? sample.Taken.Tuples
             : null;
 
-    /// <summary>The primary has enough rows of the table, or it is not spread any more.</summary>
-    public void Forget(uint spaceId)
-    {
-        if (tables.ContainsKey(spaceId))
-        {
-            tables.TryRemove(spaceId, out _);
-        }
-    }
-
     /// <summary>Counts the rows elsewhere, and takes a new sample when a fifth of them was written since the last. Never fails.</summary>
     public async Task AskAsync(uint spaceId, bool isForced, CancellationToken cancel)
     {
-        if (mapOf(spaceId) is not { } map || HasOwnSample(spaceId, map))
+        if (mapOf(spaceId) is not { } map || HasOwnSample(map, database.Statistics(spaceId).Rows))
         {
             return;
         }
 
+        long question = Interlocked.Increment(ref questions);
         await PoolThread.Anew;
         foreach ((uint id, _) in tables.Where(other => IsUnused(other.Key, other.Value)))
         {
@@ -100,12 +94,12 @@ internal sealed class OwnerSamples(
         Known known = tables.GetOrAdd(spaceId, static _ => new Known());
         Interlocked.CompareExchange(ref known.AskedAt, time.GetTimestamp(), 0);
         long buckets = map.BucketCount - map.CountOf(here), counted = counts.Sum(count => map.CountOf(count.Owner));
-        Volatile.Write(ref known.Rows, counts.Sum(count => count.Rows) * buckets / counted);
+        known.Note(question, () => Volatile.Write(ref known.Rows, counts.Sum(count => count.Rows) * buckets / counted));
         bool isWanted = known.Sample is not { } last ? Bytes < MostBytes
             : isForced || !ReferenceEquals(last.Definition, definition) || last.IsOutdatedBy(most);
         if (isWanted && await TryAskAsync(most.Owner, spaceId, SampleRows, cancel).ConfigureAwait(false) is { } taken)
         {
-            known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, taken);
+            known.Note(question, () => known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, taken));
         }
     }
 
@@ -116,8 +110,16 @@ internal sealed class OwnerSamples(
         (known.AskedAt != 0 && time.GetElapsedTime(known.AskedAt) > ForgottenAfter)
         || (known.Sample?.Definition is not null && database.Schema.Space(spaceId) is null);
 
-    private bool HasOwnSample(uint spaceId, ShardMap map) => map.Owners.Contains(here)
-        && (map.Owners.Count == 1 || database.Statistics(spaceId).Rows >= ISpreadSizes.LeastRows);
+    private bool HasOwnSample(ShardMap map, long rows) =>
+        map.Owners.Contains(here) && (map.Owners.Count == 1 || rows >= ISpreadSizes.LeastRows);
+
+    private void Forget(uint spaceId)
+    {
+        if (tables.ContainsKey(spaceId))
+        {
+            tables.TryRemove(spaceId, out _);
+        }
+    }
 
     /// <summary>Returns null when the owner is away.</summary>
     /// <param name="sampled">The number of tuples that are wanted.</param>
@@ -172,5 +174,20 @@ internal sealed class OwnerSamples(
         public long Rows = -1;
 
         public volatile Sample? Sample;
+
+        private long newestQuestion;
+
+        /// <summary>Stores an answer, unless it would replace that of a later question, such as the one of ANALYZE.</summary>
+        public void Note(long question, Action store)
+        {
+            lock (this)
+            {
+                if (question >= newestQuestion)
+                {
+                    newestQuestion = question;
+                    store();
+                }
+            }
+        }
     }
 }
