@@ -27,7 +27,9 @@ public sealed class WideBlockTests(DirectCluster cluster)
             await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
             await RunAsync(client, begin);
             await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {own}");
-            Task<object?> reading = RunAsync(client, $"SELECT n FROM {t} WHERE id = {read} AND pg_sleep(0.5 + n * 0) IS NOT NULL");
+
+            // A query that is alone in its round would keep its view.
+            Task<object?> reading = RunAsync(client, $"SELECT n FROM {t} WHERE id = {read}; SELECT pg_sleep(0.5)");
             string sleeps = $"SELECT query LIKE '%pg_sleep%' FROM pg_stat_activity WHERE pid = {client.ProcessID}";
             await cluster.Processes.UntilAsync("it has begun", async () => await cluster.AtHomeAsync(sleeps) is true);
 
