@@ -9,9 +9,6 @@ public sealed class MapCopies
     private readonly ShardMaps maps = new(PartNote.Home);
 
     /// <summary>The replicaset that has a bucket of a table. Null when the copy has no map for it.</summary>
-    public string? OwnerOf(Database copy, SpreadTable table, int bucket)
-    {
-        using Transaction look = copy.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return maps.Find(look, table.SpaceId) is { } map && bucket <= map.BucketCount ? map.OwnerOf(bucket) : null;
-    }
+    public string? OwnerOf(Database copy, SpreadTable table, int bucket) =>
+        maps.FindNow(copy, table.SpaceId) is { } map && bucket <= map.BucketCount ? map.OwnerOf(bucket) : null;
 }

@@ -163,6 +163,13 @@ internal sealed class ShardMaps(string home)
     /// <summary>The same; null when the table has no map.</summary>
     public ShardMap? Find(Transaction transaction, uint spaceId) => Find(transaction, spaceId, ShardMap.KeyOf(spaceId));
 
+    /// <summary>The same, in a transaction of its own.</summary>
+    public ShardMap? FindNow(Database database, uint spaceId)
+    {
+        using Transaction look = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return Find(look, spaceId);
+    }
+
     /// <summary>The newest map of a table, whose Write lock the transaction holds: it stays what it is.</summary>
     public ShardMap Newest(Transaction transaction, SpreadTable table) =>
         transaction.TryGetLatest(SystemSpaces.Schema, table.KeyOfMap.Span, out ReadOnlySpan<byte> row) ? Parse(table.SpaceId, row) : ShardMap.Whole(table.BucketCount, home);

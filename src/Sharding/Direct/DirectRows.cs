@@ -96,7 +96,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
             return known.Map;
         }
 
-        ShardMap? map = Others.MapIn(Reign.Database, spaceId);
+        ShardMap? map = Others.Maps.FindNow(Reign.Database, spaceId);
         maps.SweepIfDue(Reign.Database, static database => database.Schema);
         maps.Put(spaceId, (period, map));
         return map;

@@ -322,7 +322,7 @@ public sealed class OwnerCoordinatorTests
     private static Task<SpreadBank> StartAsync(TimeSpan? failoverTime = null) =>
         SpreadBank.StartAsync(1, isReplicated: false, failoverTime ?? TimeSpan.FromSeconds(20));
 
-    private static long[] KeysAt(int remainder) =>
+    internal static long[] KeysAt(int remainder) =>
         [.. Enumerable.Range(100, 60).Select(key => (long)key).Where(key => Table.ReadOf(key).Bucket % 3 == remainder)];
 
     private static TestOwner OwnerOf(SpreadBank bank, string name) => ((SinglePlace)bank.Places[name]).Owner;

@@ -11,7 +11,7 @@ namespace Picodata.ClusterUnit.Sharding;
 public sealed class SealedQueryTests
 {
     private static readonly SpreadTable Table = SpreadLists.Spread;
-    private static readonly long East = KeyAt(0), West = KeyAt(1);
+    private static readonly long East = OwnerCoordinatorTests.KeysAt(0)[0], West = OwnerCoordinatorTests.KeysAt(1)[0];
 
     [Theory]
     [InlineData("definitions")]
@@ -76,8 +76,6 @@ public sealed class SealedQueryTests
         ticket.Unseal();
         Assert.Equal((false, false), (ticket.Holds, ticket.Admits(Table, Table.ReadOf(East).Bucket)));
     }
-
-    private static long KeyAt(int remainder) => Enumerable.Range(100, 60).First(key => Table.ReadOf(key).Bucket % 3 == remainder);
 
     private static OwnerSessions EastOf(SpreadBank bank) => bank.Places["east"].Direct;
 

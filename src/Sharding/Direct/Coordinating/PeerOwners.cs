@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
@@ -34,7 +33,7 @@ internal sealed class PeerOwners : IAsyncDisposable
         streams.Ask(reign.Decisions, isUpgraded: () => true);
         known = new KnownOwners(streams, Environment, life.Token);
         Sizes = new OwnerSamples(
-            reign.Database, reign.Time, Replicaset, spaceId => MapIn(reign.Database, spaceId),
+            reign.Database, reign.Time, Replicaset, spaceId => Maps.FindNow(reign.Database, spaceId),
             name => peers.AreAllUpgraded() ? Owner(name) : null, life.Token);
     }
 
@@ -68,13 +67,6 @@ internal sealed class PeerOwners : IAsyncDisposable
     public bool IsHome(string replicaset) => replicaset == peers.Home();
 
     public Owner Owner(string name) => known.Get(name);
-
-    /// <summary>The map of a table in the copy of global rows; null when it has none.</summary>
-    public ShardMap? MapIn(Database copy, uint spaceId)
-    {
-        using Transaction look = copy.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return Maps.Find(look, spaceId);
-    }
 
     public async ValueTask DisposeAsync()
     {
