@@ -307,8 +307,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         writer.Bytes(rest.Span);
-        Direct.NoteSent();
         await (round.IsOpen ? _output.FlushAsync(default) : ReadyAsync()).ConfigureAwait(false);
+        Direct.NoteSent();
         connection.ThrowIfEnding();
         return true;
     }

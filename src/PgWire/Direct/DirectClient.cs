@@ -25,6 +25,7 @@ internal sealed class DirectClient : IDisposable
     private readonly TravelHabit habit = new();
     private readonly BlockWatcher watcher;
     private readonly RoundStopper rounds;
+    private readonly StreamedAnswer stream;
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
@@ -33,9 +34,11 @@ internal sealed class DirectClient : IDisposable
     private bool hasRoom;
 
     /// <param name="spans">Null where traces are off.</param>
-    public DirectClient(DirectStatements direct, DirectSpans? spans)
+    /// <param name="send">Writes a piece of a streamed answer to the client, and throws when that has gone.</param>
+    public DirectClient(DirectStatements direct, DirectSpans? spans, Func<AnswerPiece, ValueTask> send)
     {
-        (this.direct, this.spans, activity, rounds) = (direct, spans, direct.NewActivity(), new RoundStopper(direct));
+        (this.direct, this.spans, activity, stream) = (direct, spans, direct.NewActivity(), new StreamedAnswer(send));
+        rounds = new RoundStopper(direct, stream);
         watcher = new BlockWatcher(direct, rounds);
     }
 
@@ -57,6 +60,9 @@ internal sealed class DirectClient : IDisposable
 
     /// <summary>True when the open block has to be handed over.</summary>
     public bool IsDue => watcher.IsDue;
+
+    /// <inheritdoc cref="StreamedAnswer.HasBegun"/>
+    public bool IsStreaming => stream.HasBegun;
 
     /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
     public bool HasUrgentNews => failed is not null || Block?.State is { ChangesAnalysis: true } or { IsFailed: true };
@@ -82,8 +88,8 @@ internal sealed class DirectClient : IDisposable
     public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => DirectRound.IsArriving(buffer, InBlock);
 
     /// <summary>
-    /// Returns the answer without ReadyForQuery. The caller sends it, and then calls <see cref="NoteSent"/>. After null the caller takes
-    /// the news, and the session runs the round.
+    /// Returns the answer without ReadyForQuery, or its rest after the pieces. The caller sends it, and then calls <see cref="NoteSent"/>.
+    /// After null the caller takes the news, and the session runs the round. <see cref="IOException"/> has to end the connection.
     /// </summary>
     public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
     {
@@ -107,6 +113,7 @@ internal sealed class DirectClient : IDisposable
 
         DirectReply reply = await SendAsync(round, session, ticket).ConfigureAwait(false);
         reply = rounds.End() is { } stop ? reply with { Reason = stop } : reply;
+        reply = reply.Answer is null && stream.HasBegun ? stream.CutOff() : reply;
         if (reply.End == BlockEnd.Commit)
         {
             reply = await CommitAsync(session.Profile, reply).ConfigureAwait(false);
@@ -122,7 +129,8 @@ internal sealed class DirectClient : IDisposable
         failed = reply.Answer is null ? (round.OnlyDescribes && !InBlock ? null : reply.Reason, began) : null;
         if (failed is null)
         {
-            Untold.Note(round, reply);
+            // Only the last statement streams, so no Parse was skipped.
+            Untold.Note(round, reply with { HasError = reply.HasError && !stream.HasBegun });
             Draws.TakePending(isDiscarded: reply.Change?.Discards.HasFlag(Discards.Sequences) == true);
             activity.End(Block?.State);
         }
@@ -132,7 +140,11 @@ internal sealed class DirectClient : IDisposable
             activity.Restore(before);
         }
 
-        if (reply.Answer is not { Length: > AnswerRoom.SmallBytes })
+        if (stream.HasBegun)
+        {
+            await stream.FinishAsync().ConfigureAwait(false);
+        }
+        else if (reply.Answer is not { Length: > AnswerRoom.SmallBytes })
         {
             NoteSent();
         }
@@ -140,13 +152,28 @@ internal sealed class DirectClient : IDisposable
         return reply.Answer;
     }
 
-    /// <summary>Leaves the running round to the session, which has got a cancel or is ending. Any thread may call this.</summary>
+    /// <summary>
+    /// Leaves the running round to the session, which has got a cancel or is ending. A round that streams is cancelled instead.
+    /// Any thread may call this.
+    /// </summary>
     /// <param name="forGood">No later round is tried.</param>
-    public void Stop(bool forGood) => rounds.Stop(HomeReason.Error, forGood);
+    public void Stop(bool forGood)
+    {
+        rounds.Stop(HomeReason.Error, forGood);
+        stream.Cancel();
+    }
 
-    /// <summary>Frees the room of the last answer.</summary>
+    /// <summary>The same for a session that was lost. A round that streams goes on.</summary>
+    public void Interrupt() => rounds.Stop(HomeReason.Error);
+
+    /// <summary>Frees the room of the last answer, and lets the block be handed over.</summary>
     public void NoteSent()
     {
+        if (stream.HasBegun)
+        {
+            stream.Reset();
+        }
+
         if (hasRoom)
         {
             hasRoom = false;
@@ -280,7 +307,8 @@ internal sealed class DirectClient : IDisposable
         {
             LockTicket = ticket,
 
-            // A session that listens gets its own notifications before ReadyForQuery.
+            // A session that listens gets its own notifications before ReadyForQuery. Others could wait for a stream, and hide a cancel.
+            Receiver = session.HasBlocks ? stream : null,
             SenderId = session.HasBlocks ? session.ProcessId : null,
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),

@@ -19,7 +19,7 @@ internal sealed partial class DirectRelay
         await Upstream.DisposeAsync().ConfigureAwait(false);
 
         // The client of a session that was terminated must not commit any more.
-        client.Stop(forGood: false);
+        Client.Interrupt();
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (await LeaveSessionAsync(resumed.Task, cancel).ConfigureAwait(false) is not { } resumption
             || await HomeLine.ResumeAsync(Reopen, Startup, resumption, toClient, direct.Places.Time, cancel)
@@ -41,7 +41,7 @@ internal sealed partial class DirectRelay
     {
         while (!await stepping.WaitAsync(direct.Places.BlockTime, cancel).ConfigureAwait(false))
         {
-            client.Stop(forGood: false);
+            Client.Interrupt();
         }
     }
 
@@ -59,8 +59,8 @@ internal sealed partial class DirectRelay
             resuming = resumed;
 
             // A statement that no longer fits the catalog would end the connection, and the client may have closed it for that reason.
-            var statements = home.Messages.Statements.Where(known => !client.Untold.IsGone(known.Key)).ToDictionary();
-            return new Resumption(rest.CancelKey, rest.State, statements, [.. client.Draws.Taken]).Write();
+            var statements = home.Messages.Statements.Where(known => !Client.Untold.IsGone(known.Key)).ToDictionary();
+            return new Resumption(rest.CancelKey, rest.State, statements, [.. Client.Draws.Taken]).Write();
         }
         finally
         {

@@ -19,20 +19,27 @@ internal sealed partial class DirectRelay(
     PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, TracedRelay? traced, DirectSpans? spans)
 {
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
-    private readonly DirectClient client = new(direct, spans) { HandsOverWhileSending = true };
     private volatile HomeLine home = new(upstream, toClient);
 
+    /// <summary>Cancelled when the relay ends.</summary>
+    private CancellationToken life;
+
+    /// <summary>The last piece of a streamed answer has ended inside a message, and so has kept the turn.</summary>
+    private bool isInPiece;
+
     /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
-    public bool MayEndWithError => home.Messages.MayEndWithError;
+    public bool MayEndWithError => home.Messages.MayEndWithError && !isInPiece;
 
     /// <summary>To the present session.</summary>
     public Stream Upstream => home.Stream;
 
+    private DirectClient Client => field ??= new DirectClient(direct, spans, SendPieceAsync) { HandsOverWhileSending = true };
+
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
     {
-        client.BlockIsDue = () => _ = HandOverOldAsync();
-        await using CancellationTokenRegistration ending = cancel.Register(() => client.Stop(forGood: true));
+        (life, Client.BlockIsDue) = (cancel, () => _ = HandOverOldAsync());
+        await using CancellationTokenRegistration ending = cancel.Register(() => Client.Stop(forGood: true));
         for (bool isGuest = false; ;)
         {
             // The relay ends this read by CancelPendingRead. A token would have to be registered for each round.
@@ -76,13 +83,19 @@ internal sealed partial class DirectRelay(
         {
             if (!hasTurn)
             {
+                // A stream keeps the turn while its client does not read. A resting session speaks only of a cancel, or of its end.
+                if (count > 0 && Client.IsStreaming)
+                {
+                    Client.Stop(forGood: false);
+                }
+
                 await turn.WaitAsync(cancel).ConfigureAwait(false);
             }
 
             long before = home.Messages.Rounds;
             if (home.Messages.Sort(buffer.AsSpan(0, count)))
             {
-                client.Stop(forGood: false);
+                Client.Stop(forGood: false);
             }
 
             traced?.Answered(rounds += home.Messages.Rounds - before);
@@ -103,13 +116,13 @@ internal sealed partial class DirectRelay(
     public async Task EndAsync()
     {
         await stepping.WaitAsync().ConfigureAwait(false);
-        client.Dispose();
+        Client.Dispose();
         stepping.Release();
         await Upstream.DisposeAsync().ConfigureAwait(false);
     }
 
     private bool AwaitsRest(in ReadOnlySequence<byte> buffer) =>
-        home.Rest?.Profile is not null && direct.Places.IsSpread && client.AwaitsRest(buffer);
+        home.Rest?.Profile is not null && direct.Places.IsSpread && Client.AwaitsRest(buffer);
 
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
@@ -120,13 +133,13 @@ internal sealed partial class DirectRelay(
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || client.Read(buffer, session, home.Find) is not { } round
-                || await client.RunAsync(round, session).ConfigureAwait(false) is not { } given)
+            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || Client.Read(buffer, session, home.Find) is not { } round
+                || await Client.RunAsync(round, session).ConfigureAwait(false) is not { } given)
             {
                 return 0;
             }
 
-            (length, answer, status) = (round.Messages.Length, given, round.IsOpen ? null : client.Status);
+            (length, answer, status) = (round.Messages.Length, given, round.IsOpen ? null : Client.Status);
             ForgetReplaced(home);
         }
         finally
@@ -139,7 +152,6 @@ internal sealed partial class DirectRelay(
         {
             // The pipe would keep a buffer of this size.
             await toClient.WriteAsync(answer, cancel).ConfigureAwait(false);
-            client.NoteSent();
         }
         else
         {
@@ -148,14 +160,32 @@ internal sealed partial class DirectRelay(
 
         toClient.Write<byte>(status is { } ready ? [(byte)'Z', 0, 0, 0, 5, (byte)ready] : []);
         await toClient.FlushAsync(cancel).ConfigureAwait(false);
+        Client.NoteSent();
         turn.Release();
         return length;
+    }
+
+    /// <summary>The session gets a turn between two messages, so that the client hears when it has been terminated.</summary>
+    private async ValueTask SendPieceAsync(AnswerPiece piece)
+    {
+        await (isInPiece ? Task.CompletedTask : turn.WaitAsync(life)).ConfigureAwait(false);
+        isInPiece = true;
+        if ((await toClient.WriteAsync(piece.Bytes, life).ConfigureAwait(false)).IsCompleted)
+        {
+            throw new ClientLostException();
+        }
+
+        if (piece.EndsMessage)
+        {
+            isInPiece = false;
+            turn.Release();
+        }
     }
 
     /// <summary>A session's unnamed statement is out of date once a direct round has replaced it.</summary>
     private void ForgetReplaced(HomeLine line)
     {
-        if (client.Untold.HasUnnamed)
+        if (Client.Untold.HasUnnamed)
         {
             line.Messages.Statements.Remove("");
         }
@@ -167,7 +197,7 @@ internal sealed partial class DirectRelay(
         try
         {
             // Without a session the block stays where it is.
-            await (client.IsDue && resuming is null ? SendAsync(default, HomeReason.Idle, CancellationToken.None) : default)
+            await (Client.IsDue && resuming is null ? SendAsync(default, HomeReason.Idle, CancellationToken.None) : default)
                 .ConfigureAwait(false);
         }
         catch (Exception ended) when (PgConnection.IsLoss(ended))
@@ -207,7 +237,7 @@ internal sealed partial class DirectRelay(
 
             if (taken > 0 && given.FirstSpan is [var type, _, _, _, _, .. var body])
             {
-                client.Untold.NoteNext(type, body);
+                Client.Untold.NoteNext(type, body);
             }
 
             foreach (ReadOnlyMemory<byte> piece in buffer)
@@ -229,7 +259,7 @@ internal sealed partial class DirectRelay(
     {
         if (home.Rest is { } rest)
         {
-            bytes = client.TakeNews(reason) is { } news ? (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span] : bytes;
+            bytes = Client.TakeNews(reason) is { } news ? (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span] : bytes;
         }
 
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);

@@ -1,10 +1,12 @@
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
 
 /// <summary>An owner's reply to a <see cref="DirectRequest"/>. The default leaves the request to the home.</summary>
 /// <param name="Answer">
-/// The client's messages before ReadyForQuery, or the ErrorResponse of a commit. Null when nothing has happened.
+/// The client's messages after any streamed ones and before ReadyForQuery, or the ErrorResponse of a commit.
+/// Null when nothing has happened.
 /// </param>
 public readonly record struct DirectReply(byte[]? Answer)
 {
@@ -39,4 +41,12 @@ public readonly record struct DirectReply(byte[]? Answer)
     public HomeReason? Refusal => Answer is null ? Reason : null;
 
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
+
+    /// <summary>A reply whose answer is only an ErrorResponse.</summary>
+    internal static DirectReply Of(DbException error)
+    {
+        using var writer = new FrameWriter();
+        writer.Error(error, "ERROR");
+        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
+    }
 }

@@ -42,6 +42,12 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>The client's instance has a place for a large answer (<see cref="AnswerRoom"/>).</summary>
     public bool MayBeLarge { get; init; }
 
+    /// <inheritdoc cref="RoundTerms.MayStream"/>
+    public bool MayStream { get; init; }
+
+    /// <summary>Gets the streamed rows. Not null if it <see cref="MayStream"/>.</summary>
+    public IAnswerReceiver? Receiver { get; init; }
+
     /// <summary>A replica may run it.</summary>
     public bool MayBeStale { get; init; }
 

@@ -37,6 +37,11 @@ internal sealed class DirectRound
     /// <summary>One of the messages that were read describes a statement.</summary>
     private bool describes;
 
+    /// <summary>The last message is an Execute for all rows, and each Bind has had one Execute.</summary>
+    private bool endsWithRun;
+
+    private int executes;
+
     private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals) =>
         (this.find, this.mayName, this.mayNamePortals) = (find, mayName, mayNamePortals);
 
@@ -68,6 +73,11 @@ internal sealed class DirectRound
 
     /// <summary>True when it gets no ReadyForQuery. Outside a block, such a round may only describe.</summary>
     public bool IsOpen => AreOpen(Messages.Span);
+
+    /// <summary>
+    /// True when an owner can answer any error of it, and the last thing it does is to run its last statement to the end.
+    /// </summary>
+    public bool EndsWithRun => IsQuery || (Named is null && !IsOpen && endsWithRun);
 
     public bool IsQuery => Steps is [{ Text.ParameterOids: null }];
 
@@ -187,6 +197,7 @@ internal sealed class DirectRound
                 return type == 'S' && body.IsEmpty && IsComplete();
             }
 
+            endsWithRun = type == 'E' && ++executes == Steps.Count && body.Span is [.., 0, 0, 0, 0];
             openLength = (char)type is 'E' or 'H' ? Messages.Length : openLength;
         }
 

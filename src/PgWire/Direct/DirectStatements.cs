@@ -99,14 +99,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             error = new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
         }
 
-        if (!request.MayCommit)
-        {
-            return default;
-        }
-
-        using var writer = new FrameWriter();
-        writer.Error(error, "ERROR");
-        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
+        return request.MayCommit ? DirectReply.Of(error) : default;
     }
 
     /// <summary>The home can answer such a request as well, so a silent replicaset is soon given up.</summary>

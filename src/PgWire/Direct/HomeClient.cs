@@ -17,10 +17,14 @@ internal sealed class HomeClient : IDisposable
     /// <summary>False until a round is tried. The session can have missed nothing before that.</summary>
     private bool hasTried;
 
-    public HomeClient(ISqlSession session, DirectStatements direct)
+    /// <param name="writer">The client's, for streamed answers. The session's loop waits for the round meanwhile.</param>
+    public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer)
     {
         (this.session, this.direct) = (session, direct);
-        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans()) { BlockIsDue = Wait.Wake };
+        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans(), piece => SendAsync(writer, piece))
+        {
+            BlockIsDue = Wait.Wake,
+        };
         session.DirectKey = SessionNotes.NewKey();
         session.WatchCancels(client.Stop);
     }
@@ -76,6 +80,15 @@ internal sealed class HomeClient : IDisposable
     public ValueTask TellAsync(HomeReason? reason) => client.TakeNews(reason)?.TellAsync(session) ?? default;
 
     public void Dispose() => client.Dispose();
+
+    private static async ValueTask SendAsync(FrameWriter writer, AnswerPiece piece)
+    {
+        writer.Bytes(piece.Bytes);
+        if (!await writer.FlushAsync().ConfigureAwait(false))
+        {
+            throw new ClientLostException();
+        }
+    }
 
     private static bool RunsNothing(byte type, ReadOnlySpan<byte> body) =>
         type is (byte)'P' or (byte)'H' or (byte)'S' || (type == (byte)'D' && body is [(byte)'S', ..]);

@@ -11,7 +11,7 @@ internal sealed class RentedRound : IDisposable
 
     private readonly RentedSession session;
     private readonly FrameWriter writer;
-    private readonly HeldOutput output;
+    private readonly RoundOutput output;
     private readonly SessionMessages messages;
     private readonly Func<ValueTask> runMessages;
     private DirectRequest? running;
@@ -21,7 +21,7 @@ internal sealed class RentedRound : IDisposable
     private RentedRound(RentedSession session)
     {
         writer = new FrameWriter { Types = session.Sql.Types, Memory = session.Sql.Memory };
-        (this.session, output, runMessages) = (session, new HeldOutput(writer, session), RunMessagesAsync);
+        (this.session, output, runMessages) = (session, new RoundOutput(writer, session), RunMessagesAsync);
         messages = new SessionMessages(session.Sql, writer, output, DirectRound.Names);
     }
 
@@ -52,11 +52,12 @@ internal sealed class RentedRound : IDisposable
             SenderId = request.SenderId,
             Courier = courier,
             MayTravel = request.MayTravel,
+            MayStream = request.MayStream,
             Settings = request.Settings,
             Taken = request.Taken,
         };
         (running, described, hasError, messages.SessionKnows) = (request, (0, []), false, false);
-        output.Begin(request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes);
+        output.Begin(request);
         try
         {
             RoundOutcome outcome = await session.RunAsync(terms, runMessages).ConfigureAwait(false);

@@ -83,7 +83,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
             RoundRoute route = RouteOf(keys, request, round, out DirectStatement? first);
             DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
-            bool mayBeLarge = backoff is { MayBeLarge: true } || keys.Found.Exists(static statement => statement.MayBeLarge);
+            bool mayBeLarge = backoff is { MayBeLarge: true }
+                || ((!route.Request.MayStream || request.Block is not null) && keys.Found.Exists(static found => found.MayBeLarge));
             return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff, MayBeLarge = mayBeLarge };
         }
         catch (Exception failure)
@@ -186,7 +187,15 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         }
 
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
-        request = request with { Spaces = spaces, Bucket = bucket, Drawn = lead?.Drawn, MayCommit = commits, MayTravel = mayTravel };
+        request = request with
+        {
+            Spaces = spaces,
+            Bucket = bucket,
+            Drawn = lead?.Drawn,
+            MayCommit = commits,
+            MayTravel = mayTravel,
+            MayStream = keys.MayStream && round.EndsWithRun && request.Receiver is not null,
+        };
         return new RoundRoute(request, refusal)
         {
             Owner = owner,

@@ -4,9 +4,10 @@ namespace Picodata.PgWire;
 
 /// <summary>
 /// Has one client's running round taken back, wherever it runs (docs/internals/direct.md). The client's session then repeats the round,
-/// and decides whether a cancel applies to it. So a stop that hits the wrong round costs only time. Thread-safe.
+/// and decides whether a cancel applies to it. So a stop that hits the wrong round costs only time. A round whose answer is
+/// streaming cannot be taken back, and ignores a stop. Thread-safe.
 /// </summary>
-internal sealed class RoundStopper(DirectStatements direct)
+internal sealed class RoundStopper(DirectStatements direct, StreamedAnswer stream)
 {
     private readonly Lock gate = new();
 
@@ -19,21 +20,25 @@ internal sealed class RoundStopper(DirectStatements direct)
 
     public bool IsRunning => isRunning;
 
+    /// <inheritdoc cref="StreamedAnswer.HasBegun"/>
+    public bool IsStreaming => stream.HasBegun;
+
     public void Begin()
     {
+        stream.Reset();
         lock (gate)
         {
             (isRunning, reason) = (true, isAbandoned ? HomeReason.Error : null);
         }
     }
 
-    /// <summary>As <see cref="DirectStatements.RunAsync"/>, unless the round was stopped before.</summary>
+    /// <summary>As <see cref="DirectStatements.RunAsync"/>, unless the round was stopped or has streamed before.</summary>
     public ValueTask<DirectReply> RunAsync(DirectOwner? owner, DirectRequest request, RentedSession? rented = null)
     {
         bool isStopped;
         lock (gate)
         {
-            (sent, isStopped) = ((owner, request), reason is not null);
+            (sent, isStopped) = ((owner, request), reason is not null || stream.HasBegun);
         }
 
         if (isStopped)

@@ -74,7 +74,7 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 #endif
         (Coordinated is not null || Snapshot is not null) && rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind == ClaimKind.Change);
 
-    public void Seal() => isSealed = Snapshot is null && (
+    public bool Seal() => isSealed = Snapshot is null && (
 #if PLANTED_BUGS
         (PlantedBugs.SealsFailedTicket && period is not null) ||
 #endif

@@ -69,13 +69,14 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
     private sealed class Ticket(ReplicaRows rows, SettledMaps maps) : IDirectTicket
     {
         private readonly List<uint> admitted = [];
+        private bool isSealed;
 
         public IDirectRows Rows => rows;
 
         /// <summary>It matters only for values of sequences, which a replica never draws.</summary>
         public long? Version => 0;
 
-        public bool Holds => rows.Check(maps, admitted);
+        public bool Holds => isSealed || rows.Check(maps, admitted);
 
         /// <summary>A replica that has lost its primary may never hear of an acknowledgement.</summary>
         public TimeSpan? Patience => TimeSpan.FromMilliseconds(100);
@@ -85,14 +86,9 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
         public bool HasCopy(uint spaceId, bool locksKeys) => !locksKeys;
 
-        /// <summary>Only a move of buckets fails this ticket, so it needs no seal.</summary>
-        public void Seal()
-        {
-        }
+        public bool Seal() => isSealed = Holds;
 
-        public void Unseal()
-        {
-        }
+        public void Unseal() => isSealed = false;
 
         public Task? WaitForChanges(uint[] spaces) => null;
 

@@ -97,9 +97,9 @@ public interface IDirectTicket
 
     /// <summary>
     /// Call this when all views of a query are open, if it only reads these and is the first of its round. A ticket that has held until
-    /// now then needs only its lease. Later changes cannot reach the views.
+    /// now then needs only its lease. Later changes cannot reach the views. Returns false when the ticket stays unsealed.
     /// </summary>
-    void Seal();
+    bool Seal();
 
     /// <summary>Call this before the round does anything after a sealed query. All changes since the ticket's start count again.</summary>
     void Unseal();

@@ -13,7 +13,7 @@ internal sealed class KeyedPlan
     /// <summary>A statement that needs more values for which it <see cref="AsksOften"/> is faster at the home.</summary>
     public const int MostDraws = 16;
 
-    /// <summary>More rows are unlikely to fit into the answer or the transaction of a direct statement.</summary>
+    /// <summary>More rows are unlikely to fit into the held answer or the transaction of a direct statement.</summary>
     public const int MostRows = 10_000;
 
     private KeyedPlan()
@@ -36,6 +36,12 @@ internal sealed class KeyedPlan
 
     /// <summary>The rows that it is expected to return or write, if it is <see cref="Unkeyed"/>. Else 0.</summary>
     public required double UnkeyedRows { get; init; }
+
+    /// <summary>True when a run is likely to exceed the limits of a round, unless its answer is streamed.</summary>
+    public bool IsLarge => UnkeyedRows > MostRows;
+
+    /// <summary>True when it only reads, and no run of it can need the client's own session.</summary>
+    public required bool MayStream { get; init; }
 
     /// <summary>The spread tables.</summary>
     public required SpreadTable[] Tables { get; init; }
@@ -84,13 +90,9 @@ internal sealed class KeyedPlan
         var found = new KeyedUses(drawn);
         found.AddPlan(root, accesses);
         obstacle = root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
-        HomeReason? likelyRefusal = obstacle?.Reason;
         TableDef? atHome = tables.Concat(ParentsOf(root as InsertNode, catalog)).FirstOrDefault(StaysAtHome);
         double rows = found.Unkeyed is [] ? 0
             : found.Writes.SelectMany(write => write.Children).Append(root).Max(node => node.Estimate.Rows);
-        obstacle ??= atHome is not null ? new HomeObstacle(HomeReason.HomeTable, atHome)
-            : rows > MostRows ? new HomeObstacle(HomeReason.TooLong, found.Unkeyed[0].Table)
-            : null;
         IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
 
         // The row id of a partition is drawn when the row has been routed, so the plan does not show that.
@@ -98,13 +100,14 @@ internal sealed class KeyedPlan
             && write.Table.Holders.Any(holder => holder.Columns.Any(column => column is { IsHidden: true, DefaultText: not null })));
         SpreadTable[] spread = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()];
         bool isWide = found.Listed.Count + found.Unkeyed.Count > 0 || !Array.TrueForAll(spread, table => table.HasPlacesOf(spread[0]));
-        return new KeyedPlan
+        var plan = new KeyedPlan
         {
             Uses = [.. found.Uses],
             Decisive = [.. found.Uses.Where((use, i) => i == 0 || !HaveSameBucket(found.Uses[i - 1], use))],
             Listed = [.. found.Listed],
             Unkeyed = [.. found.Unkeyed.Select(use => new ShardAccess(use.Table.Spread!, SpreadTable.AllBuckets, use.NeedsView))],
             UnkeyedRows = rows,
+            MayStream = !found.MayUseSession && !Array.Exists(accesses, IsWrite),
             IsWide = isWide,
             Tables = spread,
             WrittenTables =
@@ -118,8 +121,12 @@ internal sealed class KeyedPlan
             LeadingDraw = found.Draws.Count == 1 && drawn is null && !drawsRowIds ? LeadingDrawOf(root) : 0,
             KeepsKeys = found.Uses.Count > 0 && !isWide
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            LikelyRefusal = likelyRefusal,
+            LikelyRefusal = obstacle?.Reason,
         };
+        obstacle ??= atHome is not null ? new HomeObstacle(HomeReason.HomeTable, atHome)
+            : plan is { IsLarge: true, MayStream: false } ? new HomeObstacle(HomeReason.TooLong, found.Unkeyed[0].Table)
+            : null;
+        return plan;
     }
 
     /// <summary>True unless the sequence is known to give an owner many values for each round trip to the home.</summary>

@@ -36,6 +36,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
 
+    /// <summary>True when a run may need its client's own session (<see cref="SessionUse"/>).</summary>
+    public bool MayUseSession { get; private set; }
+
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
     {
@@ -55,6 +58,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     public void AddPlan(PlanNode root, RelationAccess[] accesses)
     {
         bool isKnown = Add(root);
+        MayUseSession |= !isKnown;
         Uses.AddRange(UsesOf(accesses).Where(use => use.Table.Replicaset is not null));
         HashSet<uint> seen = !isKnown
             ? []
@@ -99,6 +103,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         }
 
         explained.UnionWith((node as PartitionScanNode)?.Pruning.Named.Holders.Select(holder => holder.Oid) ?? []);
+        MayUseSession |= SessionUse.MayComeFrom(node);
         AddTable(node);
         return node.Children.All(Add);
     }
@@ -112,6 +117,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
                 Draws.Add(step);
             }
 
+            MayUseSession |= step is BoundCall call && SessionUse.MayComeFrom(call);
             return step is SubPlanExpression inner && !Add(inner, row);
         });
 

@@ -13,7 +13,7 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required SessionSnapshots Snapshots { get => AtHome(field); init; }
 
-    public required CopyCommand Copy { get => AtHome(field); init; }
+    public required CopyCommand Copy { get; init; }
 
     public required ExplainCommand Explain { get => AtHome(field); init; }
 

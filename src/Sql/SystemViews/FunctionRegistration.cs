@@ -32,7 +32,11 @@ internal static class FunctionRegistration
             Volatility = Volatility.Stable,
         });
 
-    public static void Add(FunctionDef function) => Collected.Add(function);
+    public static void Add(FunctionDef function)
+    {
+        function.IsOfCatalog = true;
+        Collected.Add(function);
+    }
 
     /// <summary>Puts what was collected into the function table.</summary>
     public static void Finish()

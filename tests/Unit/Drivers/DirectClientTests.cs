@@ -13,7 +13,7 @@ namespace Picodata.Unit.Drivers;
 /// <summary>What a client's instance asks of the owners, and does with their replies. The owners here only follow a script.</summary>
 public sealed class DirectClientTests : IAsyncLifetime
 {
-    private const string Write = "update t set n = 1 where id = 1";
+    private const string Write = "update t set n = 1 where id = 1", Read = "select n from t where id = 1";
 
     private static readonly RestingSession Session =
         new(DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
@@ -31,7 +31,7 @@ public sealed class DirectClientTests : IAsyncLifetime
         await using var admin = new SqlClient(places.Bench.Session());
         await admin.RunAsync("create table t (id int primary key, n int)");
         owners = new ScriptedOwners(places.Bench.Engine.Direct);
-        client = new DirectClient(new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log), spans: null);
+        client = new DirectClient(new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log), spans: null, _ => default);
     }
 
     public async ValueTask DisposeAsync()
@@ -135,6 +135,70 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.Equal(isDue, client.IsDue);
     }
 
+    [Theory]
+    [InlineData(Read, true)]
+    [InlineData("copy t to stdout", true)]
+    [InlineData($"begin; savepoint a; set local work_mem = '8MB'; {Read}", true)]
+    [InlineData("select current_setting('app.tenant'), now(), current_user from t", true)]
+    [InlineData($"{Read}; {Read}", false)]
+    [InlineData($"begin; {Read}; commit", false)]
+    [InlineData($"notify c; {Read}", false)]
+    [InlineData($"{Read} for share", false)]
+    [InlineData($"copy ({Write} returning n) to stdout", false)]
+    [InlineData("select case when n > 9 then pg_backend_pid() end from t", false)]
+    [InlineData("select current_setting('application_name') from t", false)]
+    [InlineData("select from t where n in (select 1 from pg_listening_channels())", false)]
+    public async Task Only_a_query_that_nothing_can_send_to_the_home_later_may_stream(string script, bool mayStream)
+    {
+        await RunAsync(script);
+
+        Assert.Equal(mayStream, owners.Requests.Single().Request.MayStream);
+    }
+
+    [Theory]
+    [InlineData(false, "08006")]
+    [InlineData(true, "57014")]
+    public async Task A_stream_that_is_cut_off_fails_the_block_and_is_not_repeated(bool isCancelled, string state)
+    {
+        owners.Replies.Enqueue(new DirectReply(null) { Owner = "b" });
+        owners.Runs = request =>
+        {
+            _ = request.Receiver!.TakeAsync(new AnswerPiece(Updated, EndsMessage: true, Begun with { Parts = [], IsFailed = true }));
+            (isCancelled ? client : null)?.Stop(forGood: false);
+        };
+
+        byte[]? answer = await RunAsync($"begin; {Read}");
+
+        Assert.Equal((state, TransactionStatus.Failed), (AnswerFrames.SqlStateOf(answer), client.Status));
+        Assert.Single(owners.Requests, sent => sent.Request.Action == PartAction.None);
+    }
+
+    [Fact]
+    public async Task A_stream_that_is_cut_off_inside_a_message_ends_the_connection()
+    {
+        owners.Runs = request => _ = request.Receiver!.TakeAsync(new AnswerPiece(Updated[..3], EndsMessage: false, null));
+
+        await Assert.ThrowsAsync<IOException>(() => RunAsync(Read).AsTask());
+    }
+
+    [Fact]
+    public async Task A_block_that_is_due_stays_watched_until_its_client_has_the_stream()
+    {
+        BlockState reading = Begun with { Parts = [new("a", 1, false)] };
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = reading });
+        owners.Replies.Enqueue(new DirectReply(Updated) { Block = reading });
+        await RunAsync($"begin; {Read}");
+        owners.Runs = request => _ = request.Receiver!.TakeAsync(new AnswerPiece(Updated, EndsMessage: true, null));
+        await RunAsync(Read);
+
+        owners.Clock.Advance(owners.BlockTime);
+        owners.Clock.Advance(owners.BlockTime);
+
+        Assert.Equal((2, false), (owners.Actions.Count(), client.IsDue));
+        client.NoteSent();
+        Assert.True(client.IsDue);
+    }
+
     private static byte[] Message(char type, string text) => new Frames().Message(type, Encoding.ASCII.GetBytes(text + '\0')).ToArray();
 
     /// <summary>A block begins at replicaset a. Its second round also writes at b, and commits.</summary>
@@ -167,6 +231,9 @@ public sealed class DirectClientTests : IAsyncLifetime
         public Queue<DirectReply> Replies { get; } = [];
 
         public List<(string To, DirectRequest Request)> Requests { get; } = [];
+
+        /// <summary>Gets each round before its reply.</summary>
+        public Action<DirectRequest>? Runs { get; set; }
 
         public bool MaySpread => true;
 
@@ -204,7 +271,9 @@ public sealed class DirectClientTests : IAsyncLifetime
         public ValueTask<DirectReply> SendAsync(string address, DirectRequest request)
         {
             Requests.Add((address, request));
-            return new(Replies.TryDequeue(out DirectReply reply) ? reply : default);
+            Replies.TryDequeue(out DirectReply reply);
+            (request.Action == PartAction.None ? Runs : null)?.Invoke(request);
+            return new(reply);
         }
     }
 }

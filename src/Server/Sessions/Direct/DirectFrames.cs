@@ -18,13 +18,25 @@ internal enum DirectFrame : byte
 
     /// <summary>Asks whether the owner is there; the owner sends it back.</summary>
     Ping = 4,
+
+    /// <summary>An <see cref="PgWire.AnswerPiece"/>, before the reply.</summary>
+    Piece = 5,
+
+    /// <summary>The client's connection has taken the oldest piece that is not confirmed yet.</summary>
+    Taken = 6,
+
+    /// <summary>The client will take no more pieces.</summary>
+    Gone = 7,
+
+    /// <summary>The client has cancelled a round that has sent pieces.</summary>
+    Cancel = 8,
 }
 
 /// <summary>One stream of <see cref="DirectFrame"/>s. Any thread may write; what is written while a send is under way goes with the next. One thread reads.</summary>
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 6];
+    public static readonly byte[] Opening = [0x91, 7];
 
     /// <summary>Far more than a request or a reply may have.</summary>
     private const int MostBytes = 4 << 20;
@@ -67,8 +79,8 @@ internal sealed class DirectFrames(Stream stream)
         }
     }
 
-    /// <summary>Adds a <see cref="DirectFrame.Ping"/> in the same way.</summary>
-    public void WritePing() => Write(DirectFrame.Ping, 0, 0, static (_, _) => { });
+    /// <summary>Adds a frame without content in the same way.</summary>
+    public void Write(DirectFrame kind, long number = 0) => Write(kind, number, 0, static (_, _) => { });
 
     /// <summary>Never waits. When the stream has broken, its reader hears of it.</summary>
     public void Send()

@@ -37,7 +37,7 @@ internal sealed class DirectLine
     /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
     public ValueTask<DirectReply> SendAsync(DirectRequest request)
     {
-        var statement = new Waiting(request.MayCommit);
+        var statement = new Waiting(request.MayCommit, request.Receiver);
         long number;
         lock (gate)
         {
@@ -81,15 +81,23 @@ internal sealed class DirectLine
             while (await frames.ReadAsync(CancellationToken.None).ConfigureAwait(false))
             {
                 DirectReply reply = frames.Kind == DirectFrame.Reply ? DirectReplies.Read(frames.Body) : default;
+                bool isPiece = frames.Kind == DirectFrame.Piece;
                 Waiting? statement;
                 lock (gate)
                 {
                     quietLooks = 0;
-                    waiting.Remove(frames.Number, out statement);
+                    _ = isPiece ? waiting.TryGetValue(frames.Number, out statement) : waiting.Remove(frames.Number, out statement);
                 }
 
                 // the client is answered on this thread
-                statement?.SetResult(reply);
+                if (isPiece)
+                {
+                    _ = statement is null ? null : PassOnAsync(frames.Number, statement, DirectReplies.ReadPiece(frames.Body));
+                }
+                else
+                {
+                    statement?.SetResult(reply);
+                }
             }
         }
         catch (Exception lost) when (DirectFrames.IsLoss(lost))
@@ -100,6 +108,18 @@ internal sealed class DirectLine
         {
             Close(reason);
         }
+    }
+
+    private async Task PassOnAsync(long number, Waiting statement, AnswerPiece piece)
+    {
+        bool isTaken = await statement.PassOn(piece, () => Tell(DirectFrame.Cancel, number)).ConfigureAwait(false);
+        Tell(isTaken ? DirectFrame.Taken : DirectFrame.Gone, number);
+    }
+
+    private void Tell(DirectFrame kind, long number = 0)
+    {
+        frames.Write(kind, number);
+        frames.Send();
     }
 
     private void Watch()
@@ -124,15 +144,38 @@ internal sealed class DirectLine
         }
         else if (asks)
         {
-            frames.WritePing();
-            frames.Send();
+            Tell(DirectFrame.Ping);
         }
     }
 
-    private sealed class Waiting(bool writes) : TaskCompletionSource<DirectReply>
+    private sealed class Waiting(bool writes, IAnswerReceiver? receiver) : TaskCompletionSource<DirectReply>
     {
+        private bool hasPieces, isLost;
+
+        /// <summary>No piece reaches the client after the loss, because the home may then repeat the round.</summary>
+        /// <param name="cancel">Tells the owner of a cancel. Only that of the first piece is used.</param>
+        public Task<bool> PassOn(AnswerPiece piece, Action cancel)
+        {
+            lock (this)
+            {
+                if (isLost || receiver is null)
+                {
+                    return System.Threading.Tasks.Task.FromResult(false);
+                }
+
+                _ = hasPieces ? default : receiver.Cancelled.Register(cancel);
+                hasPieces = true;
+                return receiver.TakeAsync(piece);
+            }
+        }
+
         public void Lose(string reason)
         {
+            lock (this)
+            {
+                isLost = true;
+            }
+
             if (writes)
             {
                 SetException(new DbException(

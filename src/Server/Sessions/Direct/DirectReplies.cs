@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
-/// <summary>A <see cref="DirectReply"/> in the body of a frame.</summary>
+/// <summary>A <see cref="DirectReply"/> or an <see cref="AnswerPiece"/> in the body of a frame.</summary>
 internal static class DirectReplies
 {
     /// <summary>Reads what <see cref="Write"/> has written, and keeps nothing of these bytes.</summary>
@@ -55,5 +55,19 @@ internal static class DirectReplies
         {
             writer.WriteString(owner);
         }
+    }
+
+    /// <summary>Reads what <see cref="WritePiece"/> has written, and keeps nothing of these bytes.</summary>
+    public static AnswerPiece ReadPiece(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        return new AnswerPiece(reader.ReadBinary().ToArray(), reader.ReadBoolean(), DirectValues.ReadBlock(ref reader));
+    }
+
+    public static void WritePiece(AnswerPiece piece, MsgPackWriter writer)
+    {
+        writer.WriteBinary(piece.Bytes);
+        writer.WriteBoolean(piece.EndsMessage);
+        writer.WriteBlock(piece.Failed);
     }
 }

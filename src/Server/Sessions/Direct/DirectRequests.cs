@@ -9,12 +9,15 @@ namespace Picodata.Server;
 /// <summary>A <see cref="DirectRequest"/> in the body of a frame.</summary>
 internal static class DirectRequests
 {
-    /// <summary>Reads what <see cref="Write"/> has written, and keeps nothing of these bytes.</summary>
-    public static DirectRequest Read(ReadOnlySpan<byte> bytes)
+    /// <summary>Reads the current frame, which <see cref="Write"/> has written, and keeps nothing of its bytes.</summary>
+    public static DirectRequest Read(DirectFrames frames)
     {
-        var reader = new MsgPackReader(bytes);
+        var reader = new MsgPackReader(frames.Body);
+        bool mayStream = reader.ReadBoolean();
         return new DirectRequest(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
         {
+            MayStream = mayStream,
+            Receiver = mayStream ? new PieceSender(frames, frames.Number) : null,
             LockTicket = reader.ReadInt64(),
             SenderId = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
             Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
@@ -39,6 +42,7 @@ internal static class DirectRequests
     /// <summary>Appends the fields as MessagePack values, and the current span's <c>traceparent</c> or an empty string.</summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
     {
+        writer.WriteBoolean(request.MayStream);
         writer.WriteBinary(request.Profile);
         writer.WriteBinary(request.Messages.Span);
         writer.WriteBlock(request.Block);

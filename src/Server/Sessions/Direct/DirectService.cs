@@ -60,13 +60,19 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
     private void Take(DirectFrames frames, RunningRequests unanswered, CancellationToken lost)
     {
         unanswered.NoteFrame();
-        if (frames.Kind != DirectFrame.Run)
+        if (frames.Kind == DirectFrame.Ping)
         {
-            frames.WritePing();
+            frames.Write(DirectFrame.Ping);
             return;
         }
 
-        DirectRequest request = DirectRequests.Read(frames.Body);
+        if (frames.Kind != DirectFrame.Run)
+        {
+            unanswered.SenderOf(frames.Number)?.Hear(frames.Kind);
+            return;
+        }
+
+        DirectRequest request = DirectRequests.Read(frames);
         ValueTask<DirectReply> running = statements.ServeAsync(request, lost);
         if (running.IsCompletedSuccessfully)
         {

@@ -30,6 +30,9 @@ internal sealed class RunningRequests : IDisposable
 
     public void Remove(long number) => running.TryRemove(number, out _);
 
+    /// <summary>Null when the request has been answered, or may not stream.</summary>
+    public PieceSender? SenderOf(long number) => running.GetValueOrDefault(number)?.Receiver as PieceSender;
+
     public void Dispose() => watch.Dispose();
 
     private void Look()
@@ -39,6 +42,7 @@ internal sealed class RunningRequests : IDisposable
             foreach (DirectRequest request in running.Values.Where(request => request.Action == PartAction.None))
             {
                 statements.Stop(null, request);
+                (request.Receiver as PieceSender)?.Hear(DirectFrame.Gone);
             }
         }
     }

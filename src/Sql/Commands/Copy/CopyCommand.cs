@@ -13,6 +13,9 @@ internal sealed class CopyCommand(
     ICommandTransaction transaction, SessionSettings settings, EvaluationContext evaluation, PendingNotices notices,
     IStatementRights rights, IStatementPlans plans, IStatementRunner runner, IWriteChecks checks)
 {
+    /// <summary>The statement whose rows a COPY TO sends.</summary>
+    public static Statement SourceOf(CopyStatement copy, CatalogSnapshot catalog) => copy.Query ?? QueryOfTable(copy, catalog);
+
     public async ValueTask<string> RunAsync(CopyStatement copy, ICommandOutput output)
     {
         notices.TellUnused(copy);
@@ -37,7 +40,7 @@ internal sealed class CopyCommand(
 
     private async ValueTask<string> CopyOutAsync(CopyStatement copy, CopySettings form, ICommandOutput output)
     {
-        Statement source = copy.Query ?? QueryOfTable(copy);
+        Statement source = SourceOf(copy, transaction.Catalog.Catalog);
         using IOpenStatement open = await runner.OpenAsync(new PlannedStatement(source, [], null), []);
         IReadOnlyList<ResultColumn> columns = open.Plan.Columns
             ?? throw new DbException(SqlStates.FeatureNotSupported, "COPY query must have a RETURNING clause", position: copy.Position);
@@ -80,14 +83,14 @@ internal sealed class CopyCommand(
         return "COPY " + count.ToString(CultureInfo.InvariantCulture);
     }
 
-    private QueryStatement QueryOfTable(CopyStatement copy)
+    private static QueryStatement QueryOfTable(CopyStatement copy, CatalogSnapshot catalog)
     {
-        var body = new SelectBody([.. CopyItems(copy)], [new NamedSource(copy.Table!) { Position = copy.Table!.Position }], null);
+        var body = new SelectBody([.. CopyItems(copy, catalog)], [new NamedSource(copy.Table!) { Position = copy.Table!.Position }], null);
         return new QueryStatement(new Query(null, body, [], null, null, []));
     }
 
-    private IEnumerable<SelectItem> CopyItems(CopyStatement copy) => copy.Columns.Count == 0
-        ? transaction.Catalog.Catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position).Columns
+    private static IEnumerable<SelectItem> CopyItems(CopyStatement copy, CatalogSnapshot catalog) => copy.Columns.Count == 0
+        ? catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position).Columns
             .Where(column => column is { IsHidden: false, GeneratedText: null })
             .Select(column => new SelectItem(new ColumnExpr([column.Name]), null))
         : copy.Columns.Select(column => new SelectItem(new ColumnExpr([column.Name]) { Position = column.Position }, null));
@@ -122,6 +125,9 @@ internal sealed class CopyCommand(
     private async ValueTask<string> CopyInAsync(CopyStatement copy, CopySettings form, ICommandOutput output)
     {
         StackGuard.Check();
+
+        // Nobody keeps the client's data, so a rented session could not leave it to the home later.
+        evaluation.RequireHome();
         TableDef table = CopyTarget(copy);
         int[] ordinals = CopyColumns(copy, table);
         var insert = new InsertStatement(copy.Table!, null, [.. ordinals.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))],

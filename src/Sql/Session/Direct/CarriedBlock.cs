@@ -61,22 +61,17 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
     }
 
     /// <summary>Gives a block the state that the session has now. Returns null when only a client's session can hold that.</summary>
-    public BlockState? TryDescribe(BlockState block)
+    public BlockState? TryDescribe(BlockState block) => !portals.HasUnfinished && block.Portals is [] ? TryDescribeState(block)
+        : portals.TryDescribe() is { } open ? TryDescribeState(block with { Portals = [.. open] })
+        : null;
+
+    /// <summary>The same for all but its portals, so a statement may be running.</summary>
+    public BlockState? TryDescribeState(BlockState block)
     {
         (IReadOnlyList<Savepoint> savepoints, TransactionCharacteristics modes) = (transaction.Savepoints, transaction.Modes);
         if ((block.Isolation, block.IsReadOnly) != (modes.IsolationName, modes.IsReadOnly))
         {
             block = block with { Isolation = modes.IsolationName, IsReadOnly = modes.IsReadOnly };
-        }
-
-        if (portals.HasUnfinished || block.Portals.Length > 0)
-        {
-            if (portals.TryDescribe() is not { } open)
-            {
-                return null;
-            }
-
-            block = block with { Portals = [.. open] };
         }
 
         if (start == (settings.Version, transaction.Stamp) && savepoints.Count == block.Savepoints.Length

@@ -17,6 +17,9 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// <summary>True when the last plan is the round's first, only reads, and may take long.</summary>
     private bool maySeal;
 
+    /// <summary>True when the last plan is the round's only one, and may send its rows before its end.</summary>
+    private bool mayStream;
+
     /// <summary>True until a round that was placed without a key has used spread rows.</summary>
     private bool mayTravel;
 
@@ -37,7 +40,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
     public void End()
     {
-        (running, hasRunPlan) = (null, false);
+        (running, hasRunPlan, mayStream) = (null, false, false);
         Draws.End();
     }
 
@@ -68,27 +71,25 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
         refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
 
+        bool isFirstQuery = !hasRunPlan && !isNested && plan is { CallsRoutines: false, Keyed: { Writes: false, Draws: false } };
+        (maySeal, mayStream) = (isFirstQuery && !plan.IsBrief, isFirstQuery && plan.Keyed.MayStream && round.MayStream);
+
         // The limits of a round would end it later, and the work would be done twice.
-        refusal.Require(plan.Keyed.UnkeyedRows <= KeyedPlan.MostRows || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
+        refusal.Require(!plan.Keyed.IsLarge || mayStream || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
         if (!plan.IsBrief || (hasRunPlan && !isNested))
         {
             run.Watch.Start();
         }
 
-        maySeal = !hasRunPlan && !isNested && plan is { IsBrief: false, CallsRoutines: false, Keyed: { Writes: false, Draws: false } };
         hasRunPlan = true;
         Draws.BeginStatement();
     }
 
     /// <summary>Call this when a plan has begun at all places. A long query is not repeated for changes that it cannot see.</summary>
-    public void NoteBegun(Transaction local)
-    {
-        if (maySeal)
-        {
-            local.OpenView();
-            Ticket.Seal();
-        }
-    }
+    public void NoteBegun(Transaction local) => _ = maySeal && Seal(local);
+
+    /// <summary>Returns true when the running query may send its rows now, because no change can make it run again.</summary>
+    public bool TrySealForStream(Transaction local) => mayStream && Seal(local);
 
     /// <summary>Requires that a query has all its rows here. It reads the newest ones, so the round's branches cannot serve it.</summary>
     public void AdmitBeyondView(CachedPlan plan, Datum[] parameters)
@@ -157,6 +158,12 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         running!.Value.Watch.Start();
         mayTravel = false;
         return round.Coordinate();
+    }
+
+    private bool Seal(Transaction local)
+    {
+        local.OpenView();
+        return Ticket.Seal();
     }
 
     private bool HasTables(KeyedPlan keyed)

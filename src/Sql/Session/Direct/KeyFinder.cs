@@ -18,6 +18,9 @@ public sealed class KeyFinder
     private readonly ClientStatements statements;
     private bool hasLimit, hasPlanned, changesPath;
 
+    /// <summary>True after a statement whose effects only the round's end can check.</summary>
+    private bool mayBeRefusedLate;
+
     internal KeyFinder(SessionCore core, SessionPlans plans, StatementRights rights, ClientStatements statements) =>
         (this.core, this.plans, this.rights, this.statements) = (core, plans, rights, statements);
 
@@ -41,6 +44,9 @@ public sealed class KeyFinder
 
     /// <summary>True when one of these sets the role. It needs the holder of a lease.</summary>
     public bool SetsRole { get; private set; }
+
+    /// <summary>True when the last statement is the only one with a plan, and may stream its rows.</summary>
+    public bool MayStream { get; private set; }
 
     /// <summary>The name in a text that is a single DEALLOCATE; else null.</summary>
     public string? Deallocates { get; private set; }
@@ -152,6 +158,7 @@ public sealed class KeyFinder
         Deallocates = null;
         core.Work.Watch!.End();
         HasCommands = BeginsBlock = HasCalls = HasHomeCommands = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
+        MayStream = mayBeRefusedLate = false;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -162,12 +169,14 @@ public sealed class KeyFinder
         }
 
         Found.Add(new DirectStatement(plan, parameters));
+        (MayStream, mayBeRefusedLate) = (keyed.MayStream && !mayBeRefusedLate, true);
         return parameters is not null && parameters.Length != plan.ParameterTypes.Count ? HomeReason.Error : keyed.LikelyRefusal;
     }
 
     private void AddCommand(Statement command)
     {
-        HasCommands = true;
+        (HasCommands, MayStream) = (true, false);
+        mayBeRefusedLate |= command is not (TransactionStatement or SetStatement { Scope: SetScope.Local });
         HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement;
         HasHomeCommands |= command is not (SetStatement or ResetStatement or ShowStatement or DiscardStatement or EmptyStatement
             or CloseCursorStatement { Cursor: null } or UnlistenStatement { Channel: null } or DeallocateStatement { Name: null });
@@ -190,15 +199,20 @@ public sealed class KeyFinder
                 return HomeReason.Command;
             }
 
-            if (!StatementKinds.IsData(statement))
+            Statement? copied = statement is CopyStatement { IsFrom: false } copy
+                ? CopyCommand.SourceOf(copy, core.Transaction.Catalog.Catalog)
+                : null;
+            if (!StatementKinds.IsData(copied ?? statement))
             {
                 AddCommand(statement);
                 continue;
             }
 
-            var planned = new PlannedStatement(
-                statement, plans.Declared(text.ParameterOids ?? [], statement), script.Count == 1 ? key : null);
-            if (Add((await PlanAsync(planned).ConfigureAwait(false))!, text.ParameterOids is null ? [] : null) is { } reason)
+            PlannedStatement planned = copied is not null
+                ? new(copied, [], null)
+                : new(statement, plans.Declared(text.ParameterOids ?? [], statement), script.Count == 1 ? key : null);
+            Datum[]? parameters = text.ParameterOids is null || copied is not null ? [] : null;
+            if (Add((await PlanAsync(planned).ConfigureAwait(false))!, parameters) is { } reason)
             {
                 return reason;
             }

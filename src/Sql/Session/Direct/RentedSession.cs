@@ -27,7 +27,7 @@ public sealed class RentedSession
         (parts, obstacleAfter) = (new SessionParts(core), round.ObstacleAfter);
         BlockPortals portals = parts.NewBlockPortals();
         carried = new CarriedBlock(core.Settings, core.Transaction, portals);
-        Sql = new SqlSession(core, parts);
+        (Sql, Answer) = (new SqlSession(core, parts), new RoundAnswer(core, carried));
         reader = new PortalReader(Sql, parts.Portals, portals, refusal, core.Work.Watch!);
         statements = new ClientStatements(core, parts.Plans, parts.Prepared);
         Keys = new KeyFinder(core, parts.Plans, parts.Rights, statements);
@@ -38,6 +38,8 @@ public sealed class RentedSession
     public ISqlSession Sql { get; }
 
     public KeyFinder Keys { get; }
+
+    public RoundAnswer Answer { get; }
 
     /// <summary>What its callers keep for it from one round to the next. It is disposed of with the session.</summary>
     public IDisposable? Protocol { get; set; }
@@ -77,7 +79,7 @@ public sealed class RentedSession
                 core.Clock.CountHeld(hasFailed: false);
             }
 
-            outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync(terms.Ticket!) : TryKeepAndNotifyAsync(terms))
+            outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync() : TryKeepAndNotifyAsync(terms))
                 .ConfigureAwait(false)
                 ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }
                 : new RoundOutcome(terms.Ticket!.Refusal ?? (watch.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
@@ -221,17 +223,13 @@ public sealed class RentedSession
             Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
     }
 
-    private ValueTask<bool> TryKeepAndNotifyAsync(RoundTerms terms)
-    {
-        IDirectTicket ticket = terms.Ticket!;
-        return terms.Courier!.CommitAsync(
-            new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications),
-            () => refusal.IsRefused || round.TakeStop() ? new(false) : TryKeepAsync(ticket),
-            isKept => isKept ? CommitOutcome.Durable : CommitOutcome.Failed);
-    }
+    private ValueTask<bool> TryKeepAndNotifyAsync(RoundTerms terms) => terms.Courier!.CommitAsync(
+        new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications),
+        () => refusal.IsRefused || round.TakeStop() ? new(false) : TryKeepAsync(),
+        isKept => isKept ? CommitOutcome.Durable : CommitOutcome.Failed);
 
     /// <summary>Keeps or commits the round, and waits until all that it shows is durable. Returns false when it must be repeated.</summary>
-    private async ValueTask<bool> TryKeepAsync(IDirectTicket ticket)
+    private async ValueTask<bool> TryKeepAsync()
     {
         core.Clock.BeginEnd();
         if (await round.TryKeepAsync().ConfigureAwait(false) is not { } lsn)
@@ -241,10 +239,7 @@ public sealed class RentedSession
 
         try
         {
-            ValueTask acknowledged = core.Transaction.WaitRoundAsync(lsn, round.HasCommittedWrites);
-            await (!acknowledged.IsCompleted && ticket.Patience is { } limit
-                ? new ValueTask(acknowledged.AsTask().WaitAsync(limit, core.Engine.Time))
-                : acknowledged).ConfigureAwait(false);
+            await Answer.WaitDurableAsync(lsn).ConfigureAwait(false);
         }
         catch (Exception unknown) when (unknown is TimeoutException || (unknown is DbException && !round.HasCommittedWrites))
         {

@@ -14,6 +14,9 @@ internal sealed class RoundRefusal(EvaluationContext evaluation)
 
     public bool IsRefused => evaluation.NeedsHome;
 
+    /// <summary>True once rows are on their way to the client. A refusal then cuts the answer off, and the client gets an error.</summary>
+    public bool IsStreaming { get; set; }
+
     /// <summary>Returns the error that leaves the round to the home.</summary>
     public DbException Refuse(HomeReason reason)
     {
@@ -37,5 +40,5 @@ internal sealed class RoundRefusal(EvaluationContext evaluation)
         }
     }
 
-    public void Clear() => (Reason, Owner, evaluation.NeedsHome) = (null, null, false);
+    public void Clear() => (Reason, Owner, evaluation.NeedsHome, IsStreaming) = (null, null, false, false);
 }

@@ -16,6 +16,8 @@ public sealed class RoundStops(TimeProvider time)
     private volatile bool stopsAll;
     private long prunedAt;
 
+    internal bool StopsAll => stopsAll;
+
     /// <summary>Stops the round that has this <see cref="RoundTerms.LockTicket"/>.</summary>
     public void Add(long ticket)
     {
@@ -33,5 +35,5 @@ public sealed class RoundStops(TimeProvider time)
     /// <summary>Stops all rounds from now on.</summary>
     internal void AddAll() => stopsAll = true;
 
-    internal bool Take(long ticket) => stopsAll || asked.TryRemove(ticket, out _);
+    internal bool Take(long ticket) => asked.TryRemove(ticket, out _);
 }

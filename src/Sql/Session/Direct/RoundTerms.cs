@@ -24,6 +24,9 @@ public sealed record RoundTerms(
     /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
     public bool MayTravel { get; init; }
 
+    /// <summary>The round ends with its only query, and its client can get that query's rows before the round's end.</summary>
+    public bool MayStream { get; init; }
+
     /// <summary>The client's <see cref="SessionState.Settings"/>, for a round that may change its session. Else null.</summary>
     public byte[]? Settings { get; init; }
 

@@ -47,9 +47,15 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>The process id for notifications. It leaves the round to the home when that has to send them.</summary>
     public int Sender => terms is { Courier: not null, SenderId: { } id } ? id : throw refusal.Refuse(HomeReason.Session);
 
-    private bool HasWrites => storage?.HasWrites == true || elsewhere?.HasWrites == true;
+    /// <summary>
+    /// False in a block that may have to be handed over soon, which a stream would prevent: others wait for its rows, or its snapshot ends.
+    /// </summary>
+    public bool MayStream =>
+        terms.MayStream && part is not { Transaction.KeepsView: true } && Block?.Parts.Any(other => other.HasWritten) != true;
 
-    private IDirectTicket Ticket => terms.Ticket!;
+    public IDirectTicket Ticket => terms.Ticket!;
+
+    private bool HasWrites => storage?.HasWrites == true || elsewhere?.HasWrites == true;
 
     public void Begin(RoundTerms given) => terms = given;
 
@@ -131,10 +137,11 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         }
     }
 
-    /// <summary>True when the home would raise this error too, as long as the ticket holds.</summary>
+    /// <summary>True when the home would raise this error too, as long as the ticket holds, or could not repeat the round.</summary>
     public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused
         && (error as DbException)?.SqlState switch
         {
+            _ when refusal.IsStreaming => true,
             SqlStates.QueryCanceled or SqlStates.LockNotAvailable => true,
             SqlStates.SerializationFailure => storage is { KeepsView: true },
 
@@ -146,8 +153,9 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>
     public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable : terms.Ticket?.ObstacleAfter(age, storage);
 
-    /// <summary>True when the round's client does not wait for it any more. Any thread may ask.</summary>
-    public bool TakeStop() => terms.Lost.IsCancellationRequested || engine.Direct.Stops.Take(terms.LockTicket);
+    /// <summary>True when the round has to end early. One that streams cannot be taken back on request. Any thread may ask.</summary>
+    public bool TakeStop() => terms.Lost.IsCancellationRequested || engine.Direct.Stops.StopsAll
+        || (engine.Direct.Stops.Take(terms.LockTicket) && !refusal.IsStreaming);
 
     /// <summary>
     /// Adds the round to its block, or else commits it. A round that was rolled back only checks what it has read.

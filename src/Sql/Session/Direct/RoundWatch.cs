@@ -59,6 +59,17 @@ internal sealed class RoundWatch(TimeProvider time, RoundRefusal refusal, Action
         Start();
     }
 
+    /// <summary>Sets <see cref="RoundRefusal.IsStreaming"/>, unless the round was stopped before. Returns false after a stop.</summary>
+    public bool TryStream()
+    {
+        Start();
+        lock (gate)
+        {
+            refusal.IsStreaming |= !hasStopped;
+            return !hasStopped;
+        }
+    }
+
     /// <summary>Nothing is asked after this call.</summary>
     public void End()
     {

@@ -402,7 +402,10 @@ internal sealed class StatementRunner(
     private StatementOutcome Act(CachedPlan plan, ExecutionContext context) =>
         evaluation.Feature<RoutineCalls>().InKeyAction(() => plan.Plan.Execute(context));
 
-    /// <summary>A draw at another replicaset may wait for the home. Unless it can be made now, it needs a thread that may block.</summary>
+    /// <summary>
+    /// Seals a query's ticket, or prepares a statement's draws. These may wait for the home, so they need a thread that may block, unless
+    /// they can be made now.
+    /// </summary>
     private ValueTask BeginDirectAsync(KeyedPlan keyed, Transaction current)
     {
         if (!keyed.Draws)

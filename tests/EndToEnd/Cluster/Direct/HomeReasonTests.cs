@@ -10,6 +10,9 @@ namespace Picodata.EndToEnd.Cluster;
 [Trait("speed", "slow")]
 public sealed class HomeReasonTests(DirectCluster cluster)
 {
+    /// <summary>Each replicaset has enough rows of <c>sample</c> for an estimate.</summary>
+    private const string LargeWrite = "INSERT INTO {t} SELECT a.id FROM sample a, sample b ON CONFLICT DO NOTHING";
+
     private static readonly (string Reason, string Messages)[] Transactions =
     [
         ("session", "SET direct_statements = off|SELECT n FROM {t} WHERE id = {key}"),
@@ -22,8 +25,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("other_rows", "BEGIN|INSERT INTO c_{t} VALUES ({key}, 1), ({other}, 1)"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT absent FROM {t} WHERE id = {key}"),
-        ("too_long", "SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}"),
-        ("too_long", "SELECT FROM {t} a, {t} b, {t} c"),
+        ("too_long", "UPDATE {t} SET n = n WHERE id = {key} RETURNING repeat('x', 1100000)"),
+        ("too_long", "BEGIN|" + LargeWrite),
         ("idle", "SET idle_in_transaction_session_timeout = 9000|BEGIN|SELECT n FROM {t} WHERE id = {key}"),
         ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
     ];
@@ -52,8 +55,9 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     [InlineData("SELECT n FROM {t} JOIN g_{t} USING (id) WHERE id = {key}", null)]
     [InlineData("SELECT count(*) FROM pg_class", null)]
     [InlineData("SELECT sum(n) FROM {t}", null)]
-    [InlineData("SELECT FROM {t} a, {t} b, {t} c",
-        "it reads table \"{t}\" without its distribution key (id), and is expected to return or write more than 10000 rows")]
+    [InlineData("SELECT FROM sample a, sample b", null)]
+    [InlineData(LargeWrite,
+        "it reads table \"sample\" without its distribution key (id), and is expected to return or write more than 10000 rows")]
     [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
     [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
     [InlineData("INSERT INTO n_{t} VALUES ({key}, 1)", "only the home has \"u_{t}\"")]

@@ -60,9 +60,10 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
     [Theory]
     [InlineData("SELECT count(*) FROM (SELECT FROM large l JOIN large r ON l.other = r.id GROUP BY r.other % 7) g", 7L, true)]
     [InlineData("SELECT rows_of('SELECT count(DISTINCT other) FROM large')", "(150000)", true)]
-    [InlineData("SELECT id FROM large ORDER BY id", 1, false)]
+    [InlineData("SELECT id FROM large ORDER BY id", 1, true)]
+    [InlineData("SELECT id FROM large ORDER BY id; SELECT 1", 1, false)]
     [InlineData("DO 'BEGIN UPDATE large SET other = other WHERE id < 50000; END'", null, false)]
-    public async Task Only_many_results_or_writes_send_a_large_one_to_the_home(string sql, object? first, bool isDirect)
+    public async Task Only_many_held_results_or_writes_send_a_large_one_to_the_home(string sql, object? first, bool isDirect)
     {
         await using NpgsqlConnection client = await Cluster["i2"].OpenAsync();
         await Cluster.UntilAsync(
@@ -140,14 +141,14 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
         Assert.Equal(59_998L, pairs);
     }
 
-    /// <summary>A guess of its size would send the query to the home, for its many results.</summary>
+    /// <summary>A guess of its size would send the batch to the home, for its many results.</summary>
     [Fact]
     public async Task An_owner_learns_the_size_of_a_table_that_is_placed_elsewhere()
     {
         await using NpgsqlConnection client = await Cluster["i3"].OpenAsync();
 
         await Cluster.UntilAsync("the query is direct", async () =>
-            await RunAsync(client, "SELECT l.id FROM large l JOIN placed.note p ON l.id = p.n ORDER BY 1") is 1
+            await RunAsync(client, "SELECT l.id FROM large l JOIN placed.note p ON l.id = p.n ORDER BY 1; SELECT 1") is 1
             && await WasDirectAsync(client));
     }
 

@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Requests of up to 64 KiB and answers of up to 1 MiB need no home (docs/internals/direct.md).</summary>
+/// <summary>Requests of up to 64 KiB and held answers of up to 1 MiB need no home (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class LargeAnswerTests(DirectCluster cluster)
@@ -18,7 +18,7 @@ public sealed class LargeAnswerTests(DirectCluster cluster)
     {
         string t = await cluster.TableAsync();
         string sql = $"SELECT g, repeat(chr(64 + g % 26), 1000) FROM {t}, generate_series(1, 900) g "
-            + $"WHERE id = {cluster.Keys[0]} ORDER BY g";
+            + $"WHERE id = {cluster.Keys[0]} ORDER BY g; SELECT 1";
         string[] expected = [.. Enumerable.Range(1, 900).Select(g => new string((char)(64 + (g % 26)), 1000))];
         await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
         int direct = 0;

@@ -26,7 +26,7 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
 
     public bool IsSealed { get; private set; }
 
-    public void Seal() => IsSealed = true;
+    public bool Seal() => IsSealed = Holds;
 
     public void Unseal() => IsSealed = false;
 

@@ -1,6 +1,8 @@
+using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Peers;
 using Picodata.Sql;
+using Picodata.Sql.Functions;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
@@ -65,6 +67,7 @@ public sealed class RentedSessionTests : IAsyncLifetime
     [InlineData($"{Long}; show work_mem", true)]
     [InlineData($"{Long}; {Long}", false)]
     [InlineData($"{Long}; {Add}", false)]
+    [InlineData($"{Long}; set local role admin", false)]
     [InlineData($"{Add}; {Long}", false)]
     [InlineData("select g from t, generate_series(1, 9) g where id = 1 for update of t", false)]
     [InlineData($"do 'begin perform from ({Long}) q; end'", false)]
@@ -102,6 +105,37 @@ public sealed class RentedSessionTests : IAsyncLifetime
         session.GiveBack();
 
         Assert.Equal(refusal, outcome.Refusal);
+    }
+
+    /// <summary>Such a call would cut off an answer that has begun to stream.</summary>
+    [Fact]
+    public async Task No_function_of_a_query_that_may_stream_needs_the_home()
+    {
+        string[] calls =
+        [
+            .. from function in FunctionTable.BuiltIn.All
+            where function.Kind is FunctionKind.Scalar or FunctionKind.Set && !SessionUse.MayComeFrom(function)
+            where function.Volatility != Volatility.Immutable && function.Name != "pg_sleep"
+            select $"\"{function.Name}\"({string.Join(", ", function.Parameters.Select(ValueOf))})",
+            .. SqlType.All.Where(type => type.Name.StartsWith("reg", StringComparison.Ordinal))
+                .SelectMany(type => (string[])[$"(n + 23)::oid::{type.Name}", $"(n + 1259)::oid::{type.Name}::text::{type.Name}"]),
+        ];
+        var outcomes = new List<(string Call, HomeReason? Refusal)>();
+        foreach (string call in calls)
+        {
+            outcomes.Add((call, (await RunAsync($"select {call} from t where id = 1", null, new OpenTicket())).Refusal));
+        }
+
+        Assert.All(outcomes, run => Assert.True(run.Refusal is null or HomeReason.Error, run.Call));
+        Assert.InRange(outcomes.Count(run => run.Refusal is null), calls.Length * 2 / 3, calls.Length);
+
+        static string ValueOf(SqlType type) => type.Name switch
+        {
+            "timestamp" or "timestamptz" or "date" => $"'2020-01-01'::{type.Name}",
+            "time" or "timetz" => $"'10:00'::{type.Name}",
+            "regconfig" => "'simple'",
+            _ => type.Name.StartsWith("any", StringComparison.Ordinal) ? "n" : $"(n + 1)::text::{type.Name}",
+        };
     }
 
     [Fact]

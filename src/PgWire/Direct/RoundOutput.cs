@@ -1,0 +1,91 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// The answer of a round in a rented session (docs/internals/direct.md). It is held back until the round's end, so its size is limited,
+/// unless it can be streamed.
+/// </summary>
+internal sealed class RoundOutput(FrameWriter writer, RentedSession session) : FrameOutput(writer)
+{
+    /// <summary>A session flushes after 64 KiB, so most flushes fit into one piece. That stays off the heap of large objects.</summary>
+    private const int PieceBytes = 80 * 1024;
+
+    /// <summary>Room for the messages that follow the last row.</summary>
+    private const int TailBytes = 1024;
+
+    /// <summary>The bytes that the session takes for sent.</summary>
+    private int flushed;
+
+    private int mostBytes;
+
+    /// <summary>Null when the answer has to be held back.</summary>
+    private IAnswerReceiver? receiver;
+
+    /// <summary>Of the last piece. The next one is computed meanwhile.</summary>
+    private Task<bool>? taken;
+
+    private CancellationTokenRegistration cancelling;
+
+    public override int PendingBytes => Writer.Pending - flushed;
+
+    public void Begin(DirectRequest request) => (mostBytes, flushed, receiver) =
+        ((request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes) + TailBytes, 0, request.MayStream ? request.Receiver : null);
+
+    /// <summary>Forgets the answer, and frees the memory of a large one.</summary>
+    public void End()
+    {
+        cancelling.Dispose();
+        (receiver, taken, cancelling) = (null, null, default);
+        Writer.Drop();
+        Writer.Trim();
+    }
+
+    /// <summary>Leaves the round to the home if an answer that is held back has become too large.</summary>
+    public void CheckSize()
+    {
+        if (Writer.Pending > mostBytes && !session.Answer.IsStreaming)
+        {
+            throw session.Refuse(HomeReason.TooLong);
+        }
+    }
+
+    public override ValueTask FlushAsync(CancellationToken cancel)
+    {
+        BlockState? failed = null;
+        if (receiver is not null && (session.Answer.IsStreaming || session.Answer.TryPrepareStream(out failed)))
+        {
+            return StreamAsync(receiver, failed);
+        }
+
+        CheckSize();
+        (flushed, receiver) = (Writer.Pending, null);
+        return default;
+    }
+
+    /// <summary>The client's own session has to know what the client was told.</summary>
+    public override void ParameterStatus(string name, string value) => throw session.Refuse(HomeReason.Command);
+
+    public override ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel) => throw session.Refuse(HomeReason.Command);
+
+    /// <param name="failed">For the first piece.</param>
+    private async ValueTask StreamAsync(IAnswerReceiver client, BlockState? failed)
+    {
+        await session.Answer.ReleaseRowsAsync().ConfigureAwait(false);
+        CancellationToken cancelled = client.Cancelled;
+        if (taken is null)
+        {
+            cancelling = cancelled.UnsafeRegister(static sql => ((ISqlSession)sql!).Cancel(), session.Sql);
+        }
+
+        for (int start = 0; start < Writer.Pending; start += PieceBytes, failed = null)
+        {
+            int end = Math.Min(start + PieceBytes, Writer.Pending);
+            Task<bool>? before = taken;
+            taken = client.TakeAsync(new AnswerPiece(Writer.Written[start..end].ToArray(), EndsMessage: end == Writer.Pending, failed));
+            await (before is null ? default : session.Answer.WaitForClientAsync(before, cancelled)).ConfigureAwait(false);
+        }
+
+        Writer.Drop();
+    }
+}
