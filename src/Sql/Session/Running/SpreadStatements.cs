@@ -69,9 +69,6 @@ internal sealed class SpreadStatements(
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
-
-        // Only the home counts the rows that move.
-        direct?.Require(!context.Motion.IsWished, HomeReason.Session);
         return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters), SufficesFor(plan));
