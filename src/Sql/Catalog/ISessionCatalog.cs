@@ -15,6 +15,9 @@ public interface ISessionCatalog
     /// <summary>The current users and privileges; null without a session.</summary>
     internal UserCatalog? Users => null;
 
+    /// <summary>The user whom the catalog's functions answer; null without a session.</summary>
+    internal UserEntry? Viewer => null;
+
     /// <summary>One value of the primary key of a cursor's current row. 34000 without the cursor, 24000 without such a row.</summary>
     Datum CursorKey(string cursor, TableDef table, int part) =>
         throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{cursor}\" does not exist");

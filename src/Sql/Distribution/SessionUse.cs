@@ -9,9 +9,10 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class SessionUse
 {
-    public static bool MayComeFrom(FunctionDef? function) => function is { StoredCall: not null } or { IsOfCatalog: true }
+    public static bool MayComeFrom(FunctionDef? function) => function is { StoredCall: not null }
+        or { IsOfCatalog: true, Name: not "pg_has_role" }
         or { Name: "current_setting" or "set_config" or "set_limit" or "setseed" or "nextval" or "currval" or "lastval" or "setval" }
-        || (function is { Volatility: not Volatility.Immutable, Name: not "pg_sleep" and var name }
+        || (function is { Volatility: not Volatility.Immutable, Name: not ("pg_sleep" or "pg_has_role") and var name }
             && (name.StartsWith("pg_", StringComparison.Ordinal) || name.StartsWith("txid_", StringComparison.Ordinal)
                 || LargeObjectFunctions.All.Contains(function)));
 

@@ -139,7 +139,7 @@ internal sealed class SessionParts
         }
         else
         {
-            core.Evaluation.SetFeature<ISessionCatalog>(new DirectCatalog(core.Transaction, core.Evaluation));
+            core.Evaluation.SetFeature<ISessionCatalog>(new DirectCatalog(core.Transaction, core.Evaluation, Rights));
         }
     }
 

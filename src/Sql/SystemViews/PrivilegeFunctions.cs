@@ -67,10 +67,19 @@ internal static class PrivilegeFunctions
     {
         int width = forms[0].Length;
         SqlType[][] overloads = [.. from user in (SqlType[][])[[], [N], [O]] from form in forms select (SqlType[])[.. user, .. form, T]];
-        AddOverloads(name, SqlType.Bool, overloads, (arguments, context) => context.System().Users is not { } users ? Datum.True : question(
-            new Asker(context, users, arguments.Length > width + 1 ? RoleOf(arguments[0], users) ?? users.Find(UserCatalog.Public)! : users.Get(context.System().User)),
-            arguments[^(width + 1)..^1],
-            arguments[^1].AsText));
+        AddOverloads(name, SqlType.Bool, overloads, (arguments, context) =>
+        {
+            ISessionCatalog session = context.Feature<ISessionCatalog>();
+            if (session.Users is not { } users)
+            {
+                return Datum.True;
+            }
+
+            UserEntry user = arguments.Length > width + 1
+                ? RoleOf(arguments[0], users) ?? users.Find(UserCatalog.Public)!
+                : session.Viewer!;
+            return question(new Asker(context, users, user), arguments[^(width + 1)..^1], arguments[^1].AsText);
+        });
     }
 
     private static Datum OnRelation(Asker asker, ReadOnlySpan<Datum> about, string privileges, bool isOfAnyColumn)

@@ -17,6 +17,9 @@ internal sealed class StatementRights(
 
     public UserEntry Actor => identity.Actor;
 
+    /// <summary>The user whom the catalog's views and functions answer.</summary>
+    public UserEntry Viewer => transaction.Users.Find(identity.ViewerId) ?? Actor;
+
     public AccessGate Gate => new(transaction.Users, Actor);
 
     /// <summary>The user whose row policies apply to new plans.</summary>

@@ -22,6 +22,8 @@ internal sealed class SystemAccess(
 
     UserCatalog ISessionCatalog.Users => transaction.Users;
 
+    UserEntry ISessionCatalog.Viewer => rights.Viewer;
+
     EvaluationContext ISessionCatalog.Evaluation => evaluation;
 
     Datum ISessionCatalog.CursorKey(string cursor, TableDef table, int part)
@@ -45,7 +47,7 @@ internal sealed class SystemAccess(
 
     TimeSpan ISystemAccess.LockTimeout => settings.GetTime("lock_timeout");
 
-    string ISystemAccess.User => (transaction.Users.Find(identity.ViewerId) ?? rights.Actor).Name;
+    string ISystemAccess.User => rights.Viewer.Name;
 
     string ISystemAccess.Database => login.Options.Database;
 
