@@ -144,7 +144,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         error is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException or AuthenticationException;
 
     /// <summary>Starts the clock of idle time limits before a wait between messages; <see cref="StopIdleClock"/> stops it.</summary>
-    public bool StartIdleClock(ISqlSession session)
+    /// <param name="mayBeDirect">The client's instance may be running its rounds. That has an <see cref="IdleClock"/> then.</param>
+    public bool StartIdleClock(ISqlSession session, bool mayBeDirect = false)
     {
         TimeSpan limit = session.IdleTimeLimit;
         if (limit <= TimeSpan.Zero)
@@ -153,10 +154,18 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         }
 
         DbException reason = session.Status == TransactionStatus.Idle
-            ? new DbException(SqlStates.IdleSessionTimeout, "terminating connection due to idle-session timeout")
+            ? IdleTooLong()
             : new DbException(SqlStates.IdleInTransactionSessionTimeout, "terminating connection due to idle-in-transaction timeout");
-        _idleTimer = service.Time.CreateTimer(_ => Terminate(reason), null, limit, Timeout.InfiniteTimeSpan);
+        _idleTimer = service.Time.CreateTimer(_ => Expire(), null, limit, Timeout.InfiniteTimeSpan);
         return true;
+
+        void Expire()
+        {
+            if (!(mayBeDirect && service.Options.RelaysKeepIdleTime()))
+            {
+                Terminate(reason);
+            }
+        }
     }
 
     public void StopIdleClock()
@@ -164,6 +173,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         _idleTimer?.Dispose();
         _idleTimer = null;
     }
+
+    private static DbException IdleTooLong() => new(SqlStates.IdleSessionTimeout, "terminating connection due to idle-session timeout");
 
     private async Task ServeAsync(ConnectionOpening opening)
     {
@@ -252,6 +263,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct, traced, spans)
         {
             Startup = opened.Packet,
+            WasIdleTooLong = () => Terminate(IdleTooLong()),
             Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
         };
 

@@ -156,7 +156,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             await _output.FlushAsync(default).ConfigureAwait(false);
         }
 
-        bool clock = connection.StartIdleClock(session);
+        bool clock = Direct is not { InBlock: true } && connection.StartIdleClock(session, RestingNotes is { HasProfile: true });
         await FillAsync().ConfigureAwait(false);
         if (clock)
         {

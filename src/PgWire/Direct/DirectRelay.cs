@@ -33,12 +33,18 @@ internal sealed partial class DirectRelay(
     /// <summary>To the present session.</summary>
     public Stream Upstream => home.Stream;
 
+    /// <summary>Ends the connection. Called on any thread.</summary>
+    public required Action WasIdleTooLong { get; init; }
+
+    private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, EndIfIdle);
+
     private DirectClient Client => field ??= new DirectClient(direct, spans, SendPieceAsync) { HandsOverWhileSending = true };
 
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
     {
         (life, Client.BlockIsDue) = (cancel, () => _ = HandOverOldAsync());
+        using IdleClock clock = Idle;
         await using CancellationTokenRegistration ending = cancel.Register(() => Client.Stop(forGood: true));
         for (bool isGuest = false; ;)
         {
@@ -92,10 +98,15 @@ internal sealed partial class DirectRelay(
                 await turn.WaitAsync(cancel).ConfigureAwait(false);
             }
 
-            long before = home.Messages.Rounds;
+            (long before, SessionRest? rest) = (home.Messages.Rounds, home.Messages.LastRest);
             if (home.Messages.Sort(buffer.AsSpan(0, count)))
             {
                 Client.Stop(forGood: false);
+            }
+
+            if (home.Messages.LastRest is { } next && !ReferenceEquals(next, rest))
+            {
+                Idle.Restart(next.Profile);
             }
 
             traced?.Answered(rounds += home.Messages.Rounds - before);
@@ -128,7 +139,7 @@ internal sealed partial class DirectRelay(
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         int length;
-        byte[] answer;
+        byte[] answer, profile;
         TransactionStatus? status;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
@@ -141,6 +152,7 @@ internal sealed partial class DirectRelay(
 
             (length, answer, status) = (round.Messages.Length, given, round.IsOpen ? null : Client.Status);
             ForgetReplaced(home);
+            Idle.Restart(profile = Client.Untold.ApplyTo(session).Profile);
         }
         finally
         {
@@ -161,6 +173,9 @@ internal sealed partial class DirectRelay(
         toClient.Write<byte>(status is { } ready ? [(byte)'Z', 0, 0, 0, 5, (byte)ready] : []);
         await toClient.FlushAsync(cancel).ConfigureAwait(false);
         Client.NoteSent();
+
+        // The client may have been slow to read.
+        Idle.Restart(profile);
         turn.Release();
         return length;
     }
@@ -179,6 +194,14 @@ internal sealed partial class DirectRelay(
         {
             isInPiece = false;
             turn.Release();
+        }
+    }
+
+    private void EndIfIdle()
+    {
+        if (stepping.CurrentCount > 0 && turn.CurrentCount > 0 && home.Rest is not null && !Client.InBlock)
+        {
+            WasIdleTooLong();
         }
     }
 

@@ -55,6 +55,9 @@ internal sealed class SessionNotes
     /// <summary>The bytes that the session had read at its last note, when that has said that it can be resumed; else null.</summary>
     public long? ResumableAt { get; private set; }
 
+    /// <summary>True when the last note has allowed direct rounds.</summary>
+    public bool HasProfile => toldProfile is not null;
+
     /// <summary>Returns a value for <see cref="ISqlSession.DirectKey"/>.</summary>
     public static long NewKey() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 

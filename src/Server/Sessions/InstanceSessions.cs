@@ -11,7 +11,16 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     /// <summary>An instance that has just started or joined needs a moment to get its role and its rows.</summary>
     private static readonly TimeSpan RowsPatience = TimeSpan.FromSeconds(3);
 
-    private readonly PgConnectionService passedOn = new(engine, new PgWireOptions { Gate = here.Gate, TraceRatio = here.Config.TraceRatio }, here.Time, here.Loggers.CreateLogger("PgProto"));
+    private readonly PgConnectionService passedOn = new(
+        engine,
+        new PgWireOptions
+        {
+            Gate = here.Gate,
+            TraceRatio = here.Config.TraceRatio,
+            RelaysKeepIdleTime = member.AllKnowClusterRestores,
+        },
+        here.Time, here.Loggers.CreateLogger("PgProto"));
+
     private bool hasRehearsed;
     private long foreignChanges;
 

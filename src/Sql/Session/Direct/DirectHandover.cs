@@ -137,9 +137,8 @@ internal sealed class DirectHandover(
 
     private byte[]? MakeProfile()
     {
-        // The home would consider a session idle that sends it nothing.
         if (!settings.GetBool("direct_statements") || transaction.Isolation == IsolationLevel.Serializable
-            || work.IdleLimit(transaction.InBlock) > TimeSpan.Zero || !settings.Types.Encoding.IsUtf8)
+            || !settings.Types.Encoding.IsUtf8)
         {
             return null;
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -15,6 +16,8 @@ public sealed class DirectSessions
 
     /// <summary>The same for the prepared statements that they keep, which count in their users' memory.</summary>
     private const long MostIdleBytes = 8 << 20;
+
+    private const int FieldsBeforeSettings = 3;
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
@@ -68,6 +71,26 @@ public sealed class DirectSessions
     public static bool LimitsIdleTime(ReadOnlySpan<byte> profile, BlockState block) =>
         profile.IndexOf("idle_in_transaction_session_timeout"u8) >= 0
         || block.Settings.Any(setting => setting.Name == "idle_in_transaction_session_timeout");
+
+    /// <summary>The <c>idle_session_timeout</c> of a profile; zero for none.</summary>
+    public static TimeSpan IdleLimitOf(ReadOnlySpan<byte> profile)
+    {
+        var reader = new MsgPackReader(profile);
+        for (int i = 0; i < FieldsBeforeSettings; i++)
+        {
+            reader.Skip();
+        }
+
+        while (!reader.AtEnd)
+        {
+            if ((reader.ReadString(), reader.ReadString()) is ("idle_session_timeout", var milliseconds))
+            {
+                return TimeSpan.FromMilliseconds(double.Parse(milliseconds, CultureInfo.InvariantCulture));
+            }
+        }
+
+        return TimeSpan.Zero;
+    }
 
     /// <summary>A cheap test before <see cref="KeyFinder.ReaderOf"/>. False when only a primary may run the statement.</summary>
     public static bool MayPreferReplica(ReadOnlySpan<byte> profile, DirectText text) =>

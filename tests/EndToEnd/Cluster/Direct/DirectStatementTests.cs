@@ -133,7 +133,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [Theory]
     [InlineData("SET direct_statements = off")]
     [InlineData("SET default_transaction_isolation = 'serializable'")]
-    [InlineData("SET idle_session_timeout = '1h'")]
     [InlineData("CREATE TEMP TABLE own (id int)")]
     [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE")]
     public async Task So_does_everything_of_some_sessions(string setting)
@@ -143,6 +142,70 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         await RunAsync(client, setting);
 
         Assert.Equal((0, false), await cluster.TellAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task Only_a_client_that_is_idle_outside_a_block_reaches_idle_session_timeout(string instance)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.Processes.UntilAsync("the client's work is direct", async () =>
+        {
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            bool isDirect = false;
+            Exception? end = await Record.ExceptionAsync(async () =>
+            {
+                await RunAsync(client, "SET idle_session_timeout = 1000; SELECT pg_backend_pid()");
+                await RunAsync(client, $"SELECT pg_sleep(1.3) FROM {t} WHERE id = {Key}");
+                await RunAsync(client, $"BEGIN; SELECT n FROM {t} WHERE id = {Key}");
+                await cluster.AtHomeAsync("SELECT pg_sleep(1.3)");
+                bool wasDirect = await cluster.AtHomeAsync(WasDirect(client)) is true;
+                await RunAsync(client, "COMMIT");
+                isDirect = wasDirect;
+                await client.WaitAsync(30_000);
+            });
+
+            Assert.Equal("57P05", Assert.IsType<PostgresException>(end).SqlState);
+            return isDirect;
+        });
+    }
+
+    [Fact]
+    public async Task An_owner_counts_the_rows_that_move_as_the_home_does()
+    {
+        string t = await cluster.TableAsync(), both = $"id IN ({Key}, {cluster.Keys[1]})";
+        string[] statements =
+        [
+            "SET sql_motion_row_max = 2", $"UPDATE {t} SET n = n + 1 WHERE id = {Key} RETURNING n",
+            $"SELECT n FROM {t} WHERE {both} ORDER BY id",
+        ];
+        string reset = $"UPDATE {t} SET n = 0";
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await RunAsync(client, statements[0]);
+
+        Assert.Equal(await cluster.InSessionAsync(reset, statements), await cluster.UntilAllDirectAsync("i3", reset, statements));
+        Assert.Equal("54000", await StateOfAsync(client, $"SELECT n FROM {t} WHERE id IN ({string.Join(", ", cluster.Keys[..3])})"));
+    }
+
+    [Fact]
+    public async Task A_policy_may_ask_for_roles_and_sees_a_revoke_at_once()
+    {
+        string t = await cluster.TableAsync(", team name");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE ROLE team_{t}; CREATE ROLE reader_{t}; GRANT team_{t} TO reader_{t}; GRANT SELECT ON {t} TO reader_{t};
+            UPDATE {t} SET team = 'team_{t}';
+            ALTER TABLE {t} ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON {t} USING (pg_has_role(team, 'member'))
+            """);
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await RunAsync(client, $"SET ROLE reader_{t}");
+        string read = $"SELECT count(*) FROM {t} WHERE id = {Key}";
+        await cluster.Processes.UntilAsync("the row is read directly", async () => await cluster.TellAsync(client, read) is (1L, true));
+
+        await cluster.AtHomeAsync($"REVOKE team_{t} FROM reader_{t}");
+
+        Assert.Equal(0L, await RunAsync(client, read));
     }
 
     [Fact]
