@@ -28,6 +28,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(NormalSize);
     private int _length;
     private int _frame = -1;
+    private volatile bool _isFlushing;
 
     /// <summary>Bytes of the array if it is counted, else 0.</summary>
     private int _counted;
@@ -48,6 +49,12 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 
     /// <summary>Bytes that were written and not yet handed to the pipe.</summary>
     public int Pending => _length;
+
+    /// <summary>Fails the running flush, and all later ones.</summary>
+    public CancellationToken Aborted { get; init; }
+
+    /// <summary>True while a flush waits for the client to read, and after one has failed. Any thread may ask.</summary>
+    public bool IsFlushing => _isFlushing;
 
     /// <summary>The connection goes on over another pipe (TLS); nothing may be pending.</summary>
     public void SwitchTo(PipeWriter pipe) => _pipe = pipe;
@@ -183,7 +190,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
         }
 
         // from here to the end of the flush the pipe may read this memory
-        ValueTask<FlushResult> flush = _pipe.WriteAsync(_bytes.AsMemory(0, _length));
+        ValueTask<FlushResult> flush = _pipe.WriteAsync(_bytes.AsMemory(0, _length), Aborted);
         _length = 0;
         if (flush.IsCompletedSuccessfully)
         {
@@ -195,7 +202,9 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 
         async ValueTask<bool> Await(ValueTask<FlushResult> flush)
         {
+            _isFlushing = true;
             FlushResult result = await flush.ConfigureAwait(false);
+            _isFlushing = false;
             Shrink();
             return !result.IsCompleted;
         }

@@ -23,9 +23,16 @@ namespace Picodata.PgWire;
 /// <summary>Serves one connection.</summary>
 internal sealed partial class PgConnection(PgConnectionService service, ConnectionContext connection)
 {
+    /// <summary>How long a connection that ends waits for its client to read.</summary>
+    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(5);
+
     /// <summary>The certificate may be renewed while the connection begins: it goes by one of them.</summary>
     private readonly TlsAcceptor? _tls = service.Tls;
     private readonly CancellationTokenSource _openingCancel = new();
+
+    /// <summary>A connection that comes by a stream has no socket of its own to close.</summary>
+    private readonly CancellationTokenSource? _aborted = connection is DefaultConnectionContext ? new() : null;
+
     private readonly Lock _gate = new();
     private FrameWriter? _writer;
     private MessageReader? _reader;
@@ -33,6 +40,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     private ISqlSession? _session;
     private FatalException? _termination;
     private ITimer? _idleTimer;
+    private ITimer? _abortTimer;
     private bool _lost;
 
     /// <summary>Settings that text forms of values depend on.</summary>
@@ -86,6 +94,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         {
             _termination ??= new FatalException(reason);
             session = _session;
+
+            // No cancel ends a flush, so a client that does not read would keep its session's locks.
+            _abortTimer ??= session is null ? null : service.Time.CreateTimer(_ => AbortIfFlushing(), null, FarewellTime, FarewellTime);
         }
 
         session?.Abandon();
@@ -94,7 +105,11 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     }
 
     /// <summary>Gives up without a word: the deadline of a shutdown has struck.</summary>
-    public void Abort() => connection.Abort();
+    public void Abort()
+    {
+        _ = _aborted?.CancelAsync();
+        connection.Abort();
+    }
 
     /// <summary>Ends the running statement; nothing when idle.</summary>
     public void CancelStatement() => _session?.Cancel();
@@ -174,6 +189,14 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         _idleTimer = null;
     }
 
+    private void AbortIfFlushing()
+    {
+        if (_writer is { IsFlushing: true })
+        {
+            Abort();
+        }
+    }
+
     private static DbException IdleTooLong() => new(SqlStates.IdleSessionTimeout, "terminating connection due to idle-session timeout");
 
     private async Task ServeAsync(ConnectionOpening opening)
@@ -193,7 +216,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             return;
         }
 
-        _writer = new FrameWriter(opened.Output);
+        _writer = new FrameWriter(opened.Output) { Aborted = _aborted?.Token ?? default };
         _reader = new MessageReader(opened.Input, service.Options.MaxMessageBytes);
         Volatile.Write(ref _input, opened.Input);
 
@@ -445,7 +468,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             }
 
             _writer.Error(reason, "FATAL");
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5), service.Time);
+            using var limit = new CancellationTokenSource(FarewellTime, service.Time);
             await using CancellationTokenRegistration abort = limit.Token.UnsafeRegister(static self => ((PgConnection)self!).Abort(), this);
             await _writer.FlushAsync().ConfigureAwait(false);
         }
@@ -462,6 +485,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         {
             session = _session;
             _session = null;
+            _abortTimer?.Dispose();
         }
 
         Volatile.Write(ref _input, null);
