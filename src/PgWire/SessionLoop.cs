@@ -297,6 +297,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             return false;
         }
 
+        if (Direct.IsStreaming)
+        {
+            // The end of the connection may have cancelled the query. It has committed nothing.
+            connection.ThrowIfEnding();
+        }
+
         reader.Skip(round.Messages.Length);
         ReadOnlyMemory<byte> rest = answer;
         for (; rest.Length > AnswerRoom.SmallBytes; rest = rest[AnswerRoom.SmallBytes..])

@@ -256,7 +256,7 @@ internal sealed class DirectClient : IDisposable
         {
             reply = await RunAtAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
             rented = null;
-            if (reply.Refusal is null or HomeReason.TooLong)
+            if (reply.Refusal is null || (reply.Refusal == HomeReason.TooLong && !stream.HasBegun))
             {
                 // Other refusals cost a replica little, so they do not count.
                 atReplicas.NoteReply(reply.Refusal);
@@ -287,7 +287,8 @@ internal sealed class DirectClient : IDisposable
             habit.Note(owner!.Replicaset);
         }
 
-        route.Backoff?.NoteReply(reply.Refusal);
+        // A stream that is cut off says nothing about its plan.
+        route.Backoff?.NoteReply(stream.HasBegun ? null : reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
         return reply;
     }

@@ -160,6 +160,11 @@ internal sealed partial class DirectRelay(
         }
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
+        if (Client.IsStreaming && !home.Messages.MayEndWithError)
+        {
+            throw new IOException("the session has been terminated");
+        }
+
         if (answer.Length > AnswerRoom.SmallBytes)
         {
             // The pipe would keep a buffer of this size.

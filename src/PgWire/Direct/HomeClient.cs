@@ -37,6 +37,9 @@ internal sealed class HomeClient : IDisposable
     /// <inheritdoc cref="DirectClient.IsDue"/>
     public bool IsDue => client.IsDue;
 
+    /// <inheritdoc cref="DirectClient.IsStreaming"/>
+    public bool IsStreaming => client.IsStreaming;
+
     /// <inheritdoc cref="DirectClient.Status"/>
     public TransactionStatus Status => client.Status;
 

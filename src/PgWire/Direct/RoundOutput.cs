@@ -78,14 +78,16 @@ internal sealed class RoundOutput(FrameWriter writer, RentedSession session) : F
             cancelling = cancelled.UnsafeRegister(static sql => ((ISqlSession)sql!).Cancel(), session.Sql);
         }
 
+        Task<bool>? before = null;
         for (int start = 0; start < Writer.Pending; start += PieceBytes, failed = null)
         {
+            await (before is null ? default : session.Answer.WaitInMessageAsync(before, cancelled)).ConfigureAwait(false);
             int end = Math.Min(start + PieceBytes, Writer.Pending);
-            Task<bool>? before = taken;
-            taken = client.TakeAsync(new AnswerPiece(Writer.Written[start..end].ToArray(), EndsMessage: end == Writer.Pending, failed));
-            await (before is null ? default : session.Answer.WaitForClientAsync(before, cancelled)).ConfigureAwait(false);
+            var piece = new AnswerPiece(Writer.Written[start..end].ToArray(), EndsMessage: end == Writer.Pending, failed);
+            (before, taken) = (taken, client.TakeAsync(piece));
         }
 
         Writer.Drop();
+        await (before is null ? default : session.Answer.WaitForClientAsync(before)).ConfigureAwait(false);
     }
 }

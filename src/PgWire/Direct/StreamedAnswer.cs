@@ -52,16 +52,13 @@ internal sealed class StreamedAnswer(Func<AnswerPiece, ValueTask> send) : IAnswe
     }
 
     /// <summary>The reply that takes the place of a missing one.</summary>
-    public DirectReply CutOff()
+    public DirectReply CutOff() => DirectReply.Of(new DbException(
+        SqlStates.ConnectionFailure, "the result of the query is incomplete",
+        "A replicaset with its rows, or the home replicaset, has failed or changed its primary.",
+        "Run the transaction again. `picodata status` shows which instances are unavailable.")) with
     {
-        DbException error = Cancelled.IsCancellationRequested
-            ? new(SqlStates.QueryCanceled, "canceling statement due to user request")
-            : new(
-                SqlStates.ConnectionFailure, "the result of the query is incomplete",
-                "The replicaset that was sending it has failed, changed its primary, or lost contact with another replicaset.",
-                "Run the transaction again.");
-        return DirectReply.Of(error) with { Block = failed };
-    }
+        Block = failed,
+    };
 
     /// <summary>Waits until the reply's answer may follow the pieces. Throws when the connection has to end instead.</summary>
     public async ValueTask FinishAsync()

@@ -86,6 +86,13 @@ internal sealed class RawClient : IDisposable
         return ((char)head[0], body);
     }
 
+    /// <summary>Waits until unread bytes have arrived, and no more come.</summary>
+    public Task UntilFullAsync()
+    {
+        int before = 0;
+        return Peers.Poll.UntilAsync(() => before == (before = socket.Available) && before > 0, pauseMs: 200);
+    }
+
     /// <summary>Goes without a word: the server hears of it by a reset.</summary>
     public void Dispose()
     {

@@ -155,22 +155,28 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.Equal(mayStream, owners.Requests.Single().Request.MayStream);
     }
 
-    [Theory]
-    [InlineData(false, "08006")]
-    [InlineData(true, "57014")]
-    public async Task A_stream_that_is_cut_off_fails_the_block_and_is_not_repeated(bool isCancelled, string state)
+    [Fact]
+    public async Task A_stream_that_is_cut_off_fails_the_block_and_is_not_repeated()
     {
         owners.Replies.Enqueue(new DirectReply(null) { Owner = "b" });
         owners.Runs = request =>
-        {
             _ = request.Receiver!.TakeAsync(new AnswerPiece(Updated, EndsMessage: true, Begun with { Parts = [], IsFailed = true }));
-            (isCancelled ? client : null)?.Stop(forGood: false);
-        };
 
         byte[]? answer = await RunAsync($"begin; {Read}");
 
-        Assert.Equal((state, TransactionStatus.Failed), (AnswerFrames.SqlStateOf(answer), client.Status));
+        Assert.Equal(("08006", TransactionStatus.Failed), (AnswerFrames.SqlStateOf(answer), client.Status));
         Assert.Single(owners.Requests, sent => sent.Request.Action == PartAction.None);
+    }
+
+    [Fact]
+    public async Task Streams_that_are_cut_off_send_no_later_run_to_the_home()
+    {
+        owners.Runs = request => _ = request.Receiver!.TakeAsync(new AnswerPiece(Updated, EndsMessage: true, null));
+
+        for (int i = 0; i < 5; i++)
+        {
+            Assert.NotNull(await RunAsync(Read));
+        }
     }
 
     [Fact]

@@ -51,10 +51,13 @@ public sealed class RoundAnswer
         refusal.Require(!round.TakeStop() && core.Work.Watch!.TryStream(), HomeReason.Unavailable);
     }
 
-    /// <summary>Waits for as long as the client needs, unless the round has to end.</summary>
+    /// <summary>Waits between two messages for as long as the client needs. A cancel, a timeout and a stop end the wait.</summary>
     /// <param name="taken">Gives false when the client has gone.</param>
-    /// <param name="cancelled">By the client or an administrator. A client that does not read on soon then loses the answer.</param>
-    public async ValueTask WaitForClientAsync(Task<bool> taken, CancellationToken cancelled)
+    public async ValueTask WaitForClientAsync(Task<bool> taken) =>
+        refusal.Require(await taken.WaitAsync(core.Work.Token).ConfigureAwait(false), HomeReason.Unavailable);
+
+    /// <summary>The same inside a message, where no error can follow. A stop ends this wait, and a cancel after a second.</summary>
+    public async ValueTask WaitInMessageAsync(Task<bool> taken, CancellationToken cancelled)
     {
         for (int left = LooksAfterCancel; left > 0 && !taken.IsCompleted && !core.Work.Watch!.HasStopped;)
         {

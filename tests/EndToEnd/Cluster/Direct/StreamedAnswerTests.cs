@@ -85,19 +85,42 @@ public sealed class StreamedAnswerTests(DirectCluster cluster)
     }
 
     [Theory]
+    [InlineData("i1", "on", 1000)]
+    [InlineData("i3", "on", 1000)]
+    [InlineData("i3", "on", 1_000_000)]
+    [InlineData("i1", "off", 1000)]
+    [InlineData("i3", "off", 1000)]
+    public async Task A_terminated_client_that_does_not_read_loses_its_locks_and_gets_no_ReadyForQuery(
+        string instance, string direct, int bytes)
+    {
+        string t = await cluster.TableAsync();
+        using RawClient client = await StallAsync(instance, t, $"SET direct_statements = {direct}", bytes);
+
+        await cluster.AtHomeAsync($"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'u_{t}'");
+        await cluster.AtHomeAsync($"SET lock_timeout = '30s'; DROP TABLE {t}");
+
+        await Assert.ThrowsAnyAsync<IOException>(() => AskAsync(client, [], default));
+    }
+
+    [Fact]
+    public async Task A_timeout_frees_the_tables_of_a_client_that_does_not_read()
+    {
+        string t = await cluster.TableAsync();
+        using RawClient client = await StallAsync("i3", t, "SET statement_timeout = 2000");
+
+        await cluster.AtHomeAsync($"SET lock_timeout = '30s'; DROP TABLE {t}");
+
+        Assert.Contains("statement timeout", await AskAsync(client, [], default));
+    }
+
+    [Theory]
     [InlineData("i1")]
     [InlineData("i3")]
     public async Task It_ends_when_its_client_has_gone(string instance)
     {
         string t = await cluster.TableAsync();
-        await cluster.AtHomeAsync($"CREATE USER u_{t} WITH PASSWORD 'Passw0rd' USING md5; GRANT ALL ON {t} TO u_{t}");
-        using (RawClient client = await RawClient.ConnectAsync(cluster.Processes[instance], default))
-        {
-            await client.LogInAsync($"u_{t}", "Passw0rd", default);
-            await AskAsync(client, Query($"SELECT n FROM {t} WHERE id = {Key}"), default);
-            await client.SendAsync(Query(Endless(t)), default);
-            Assert.Equal('T', (await client.ReadAsync(default)).Type);
-        }
+
+        (await StallAsync(instance, t, "")).Dispose();
 
         await cluster.AtHomeAsync($"SET lock_timeout = '30s'; DROP TABLE {t}");
     }
@@ -136,8 +159,23 @@ public sealed class StreamedAnswerTests(DirectCluster cluster)
         await cluster.UntilDirectAsync(reading.Client, $"SELECT n FROM {t} WHERE id = {Key}");
     }
 
-    private string Endless(string t) =>
-        $"SELECT repeat('x', 1000) FROM {t}, generate_series(1, 99999) a, generate_series(1, 99999) b WHERE id = {Key}";
+    private string Endless(string t, int bytes = 1000) =>
+        $"SELECT repeat('x', {bytes}) FROM {t}, generate_series(1, 99999) a, generate_series(1, 99999) b WHERE id = {Key}";
+
+    /// <summary>Returns a client that has read only the description of an endless result.</summary>
+    private async Task<RawClient> StallAsync(string instance, string t, string setting, int bytes = 1000)
+    {
+        await cluster.AtHomeAsync($"CREATE USER u_{t} WITH PASSWORD 'Passw0rd' USING md5; GRANT ALL ON {t} TO u_{t}");
+        await using NpgsqlConnection other = await cluster.Processes[instance].OpenAsync();
+        await cluster.UntilDirectAsync(other, $"SELECT n FROM {t} WHERE id = {Key}");
+        RawClient client = await RawClient.ConnectAsync(cluster.Processes[instance], default);
+        await client.LogInAsync($"u_{t}", "Passw0rd", default);
+        await AskAsync(client, Query(setting), default);
+        await client.SendAsync(Query(Endless(t, bytes)), default);
+        Assert.Equal('T', (await client.ReadAsync(default)).Type);
+        await client.UntilFullAsync();
+        return client;
+    }
 
     /// <summary>Returns a client that has read the first row of a direct query.</summary>
     private async Task<Reading> BeginAsync(string instance, string t, string begin, string? sql = null)
