@@ -50,6 +50,7 @@ public sealed class ReplicaReadTests : IAsyncLifetime
         await cluster.RunAsync("CREATE SCHEMA shop; ALTER SCHEMA shop SET REPLICASET default_2");
         await cluster.RunAsync("CREATE TABLE shop.t (id int PRIMARY KEY, n int UNIQUE); INSERT INTO shop.t VALUES (1, 7), (2, 3)");
         await ExpectAsync("i5", "replica", "SELECT max(n) FROM shop.t", runsAt: "i4");
+        await ExpectAsync("i5", "replica", "SELECT 7, repeat('x', 1000) FROM shop.t, generate_series(1, 1000)", runsAt: "i4");
 
         // A replica checks privileges too.
         await cluster.RunAsync($"CREATE USER ann PASSWORD '{InstanceProcess.AdminPassword}'");

@@ -44,7 +44,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT setseed(0.5) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_notify('channel', '') FROM {t} WHERE id = {key}")]
     [InlineData("SELECT pg_advisory_xact_lock(1) FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT repeat('x', 1100000) FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT repeat('x', 1100000) FROM {t} WHERE id = {key} FOR SHARE")]
     [InlineData("UPDATE {t} SET id = {home} WHERE id = {key}")]
     public async Task What_needs_more_than_the_owners_have_runs_at_the_home(string sql)
     {
