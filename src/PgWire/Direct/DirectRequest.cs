@@ -27,11 +27,11 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="DirectRound.IsOpen"/>
     public bool IsOpen => DirectRound.AreOpen(Messages.Span);
 
-    /// <summary>The tables that it is expected to use. The owner first waits briefly for changes of these.</summary>
-    public uint[] Spaces { get; init; } = [];
-
-    /// <summary>The one bucket that has decided its place, or null. The owner first waits briefly for its prepared parts.</summary>
-    public int? Bucket { get; init; }
+    /// <summary>
+    /// The tables that it is expected to use, and the one bucket that has decided its place, if any. The owner first waits briefly for
+    /// changes of these tables, and for prepared parts in that bucket.
+    /// </summary>
+    public (uint[] Spaces, int? Bucket) Expected { get; init; } = ([], null);
 
     /// <inheritdoc cref="DirectStatement.Drawn"/>
     public DrawnValue? Drawn { get; init; }
@@ -43,9 +43,9 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     public bool MayBeLarge { get; init; }
 
     /// <inheritdoc cref="RoundTerms.MayStream"/>
-    public bool MayStream { get; init; }
+    public bool MayStream => Receiver is not null && !NeedsNoRows;
 
-    /// <summary>Gets the streamed rows. Not null if it <see cref="MayStream"/>.</summary>
+    /// <summary>Gets the streamed rows. Null when its answer has to be held back.</summary>
     public IAnswerReceiver? Receiver { get; init; }
 
     /// <summary>A replica may run it.</summary>

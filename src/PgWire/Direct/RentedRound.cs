@@ -38,8 +38,8 @@ internal sealed class RentedRound : IDisposable
         }
 
         IDirectTicket? ticket = rows?.Begin();
-        if ((ticket?.WaitForChanges(request.Spaces)
-            ?? (request.Bucket is { } bucket ? ticket?.WaitForPrepared(request.Spaces, bucket) : null)) is { } obstacle)
+        (uint[] spaces, int? bucket) = request.Expected;
+        if ((ticket?.WaitForChanges(spaces) ?? (bucket is { } only ? ticket?.WaitForPrepared(spaces, only) : null)) is { } obstacle)
         {
             await obstacle.ConfigureAwait(false);
             await PoolThread.Anew;

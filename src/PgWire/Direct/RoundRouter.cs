@@ -189,12 +189,11 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
         request = request with
         {
-            Spaces = spaces,
-            Bucket = bucket,
+            Expected = (spaces, bucket),
             Drawn = lead?.Drawn,
             MayCommit = commits,
             MayTravel = mayTravel,
-            MayStream = keys.MayStream && round.EndsWithRun && request.Receiver is not null,
+            Receiver = keys.MayStream && round.EndsWithRun ? request.Receiver : null,
         };
         return new RoundRoute(request, refusal)
         {

@@ -9,15 +9,19 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class SessionUse
 {
-    public static bool MayComeFrom(FunctionDef? function) => function is { StoredCall: not null }
-        or { IsOfCatalog: true, Name: not "pg_has_role" }
-        or { Name: "current_setting" or "set_config" or "set_limit" or "setseed" or "nextval" or "currval" or "lastval" or "setval" }
-        || (function is { Volatility: not Volatility.Immutable, Name: not ("pg_sleep" or "pg_has_role") and var name }
-            && (name.StartsWith("pg_", StringComparison.Ordinal) || name.StartsWith("txid_", StringComparison.Ordinal)
-                || LargeObjectFunctions.All.Contains(function)));
+    public static bool MayComeFrom(FunctionDef? function) => function switch
+    {
+        { StoredCall: not null } => true,
+        null or { Name: "pg_sleep" or "pg_has_role" } => false,
+        { Name: "current_setting" or "set_config" or "set_limit" or "setseed" or "nextval" or "currval" or "lastval" or "setval" } => true,
+        _ when FunctionTable.BuiltIn.OfCatalog.Contains(function) => true,
+        { Volatility: Volatility.Immutable } => false,
+        _ => function.Name.StartsWith("pg_", StringComparison.Ordinal) || function.Name.StartsWith("txid_", StringComparison.Ordinal)
+            || LargeObjectFunctions.All.Contains(function),
+    };
 
     public static bool MayComeFrom(BoundCall call) => call is { Function.Name: "current_setting", Arguments: [BoundConstant setting, ..] }
-        ? !setting.Value.IsNull && !DirectSessions.Travels(setting.Value.AsText.ToLowerInvariant())
+        ? !setting.Value.IsNull && !SettingDef.Travels(setting.Value.AsText.ToLowerInvariant())
         : MayComeFrom(call.Function.Definition);
 
     /// <summary>True for the set-returning functions of a node. Its other calls are among its expressions.</summary>

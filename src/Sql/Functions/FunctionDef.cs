@@ -102,9 +102,6 @@ public sealed class FunctionDef
     /// <summary>Oid in pg_proc: PostgreSQL's for the few that clients look up, else assigned when registered.</summary>
     public uint Oid { get; internal set; }
 
-    /// <summary>It is one of pg_catalog's functions about the instance, its sessions or its catalog.</summary>
-    internal bool IsOfCatalog { get; set; }
-
     /// <summary>The stored function that it calls; null for a built-in one.</summary>
     internal IStoredCall? StoredCall { get; init; }
 }

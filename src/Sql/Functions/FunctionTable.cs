@@ -31,6 +31,9 @@ public sealed class FunctionTable
 
     private Dictionary<FunctionDef, FunctionOrigin> Origins { get; init; } = [];
 
+    /// <summary>The functions about the instance, its sessions and its catalog. Set before the first session opens.</summary>
+    internal HashSet<FunctionDef> OfCatalog { get; set; } = [];
+
     /// <summary>The earliest origin among the functions of a name.</summary>
     internal FunctionOrigin OriginOf(string name) =>
         Named(name).Select(function => Origins.GetValueOrDefault(function)).DefaultIfEmpty().Min();

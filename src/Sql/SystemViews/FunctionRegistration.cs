@@ -32,17 +32,14 @@ internal static class FunctionRegistration
             Volatility = Volatility.Stable,
         });
 
-    public static void Add(FunctionDef function)
-    {
-        function.IsOfCatalog = true;
-        Collected.Add(function);
-    }
+    public static void Add(FunctionDef function) => Collected.Add(function);
 
     /// <summary>Puts what was collected into the function table.</summary>
     public static void Finish()
     {
         HashSet<string> present = [.. FunctionTable.BuiltIn.All.Select(Signature)];
         FunctionTable.BuiltIn.AddAll(Collected.Where(function => present.Add(Signature(function))).ToArray());
+        FunctionTable.BuiltIn.OfCatalog = Collected.ToHashSet();
         Collected.Clear();
     }
 

@@ -16,14 +16,12 @@ internal static class DirectRequests
         bool mayStream = reader.ReadBoolean();
         return new DirectRequest(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
         {
-            MayStream = mayStream,
             Receiver = mayStream ? new PieceSender(frames, frames.Number) : null,
             LockTicket = reader.ReadInt64(),
             SenderId = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
             Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
                 (from.ReadString(), new DirectText(from.ReadString(), ReadIds(ref from), (ulong)from.ReadInt64()))),
-            Spaces = ReadIds(ref reader),
-            Bucket = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
+            Expected = (ReadIds(ref reader), reader.TryReadNil() ? null : (int)reader.ReadInt64()),
             Drawn = DirectValues.ReadDrawn(ref reader) is [var drawn] ? drawn : null,
             Describes = DirectValues.ReadList(ref reader, static (ref from) => from.ReadString()).FirstOrDefault(),
             NeedsNoRows = reader.ReadBoolean(),
@@ -55,8 +53,8 @@ internal static class DirectRequests
             WriteIds(to, statement.Text.ParameterOids!);
             to.WriteInt64((long)statement.Text.Shape);
         });
-        WriteIds(writer, request.Spaces);
-        writer.WriteInt64OrNil(request.Bucket);
+        WriteIds(writer, request.Expected.Spaces);
+        writer.WriteInt64OrNil(request.Expected.Bucket);
         writer.WriteDrawn(request.Drawn is { } drawn ? [drawn] : []);
         writer.WriteList<string>(request.Describes is { } described ? [described] : [], static (to, name) => to.WriteString(name));
         writer.WriteBoolean(request.NeedsNoRows);

@@ -144,7 +144,7 @@ internal sealed class DirectHandover(
         }
 
         IEnumerable<(string Name, string Value)> travelling = settings.Stored()
-            .Where(setting => DirectSessions.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
+            .Where(setting => SettingDef.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
         return DirectSessions.ProfileOf(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }

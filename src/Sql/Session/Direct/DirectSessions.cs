@@ -57,10 +57,6 @@ public sealed class DirectSessions
         return session;
     }
 
-    /// <summary>False for the settings that a profile leaves out: they describe an instance, or differ for each client.</summary>
-    internal static bool Travels(string setting) =>
-        SettingDef.TryFind(setting) is not ({ IsReadOnly: true } or { Name: "application_name" });
-
     /// <summary>
     /// True when the session must stamp a statement that it describes. A profile names only settings that differ from their defaults.
     /// A value that contains this name merely sends statements to the home.
