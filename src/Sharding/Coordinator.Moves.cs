@@ -31,7 +31,8 @@ public sealed partial class Coordinator
     /// <summary>Rows of a table at all places, for the size of a move. An owner's count may be old, and too small a number would make a move too large.</summary>
     /// <remarks>After the first move, the list of keys tells. Otherwise even an empty table would take a hundred moves.</remarks>
     public long RowsToMove(uint spaceId) => KeysOf(spaceId) is { IsOver: false } listed ? listed.EstimatedRows
-        : Database.Statistics(spaceId).Rows + Math.Max(EstimateRows(spaceId), Maps.Last(spaceId)?.CountOf(Home) == 0 ? OwnerSamples.UnknownRows : 0);
+        : Database.Statistics(spaceId).Rows
+            + Math.Max(EstimateRows(spaceId), Maps.Recent(Database, spaceId)?.CountOf(Home) == 0 ? OwnerSamples.UnknownRows : 0);
 
     /// <inheritdoc cref="MoveAsync(SpreadTable, IReadOnlyCollection{int}, IEnumerable{int}, string, CancellationToken)"/>
     public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, string target, CancellationToken cancel) => MoveAsync(table, buckets, [], target, cancel);

@@ -100,7 +100,7 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
         Locks = new LockHolders(new LockUpgrade(() => Gate.IsUpgraded));
         Marks = new Marker(this, environment, life.Token);
         samples = new OwnerSamples(
-            database, environment.Time, home, spaceId => IsSpread(spaceId) ? Maps.Last(spaceId) : null,
+            database, environment.Time, home, spaceId => IsSpread(spaceId) ? Maps.Recent(database, spaceId) : null,
             name => environment.AreMembersCurrent() ? Owner(name) : null, life.Token);
         deciding = new HomeDecider(this, owners, environment);
         Cuts = new CutOpener(this, deciding.Work, environment.HoldTime, environment.Random.NextInt64(long.MaxValue / 2));

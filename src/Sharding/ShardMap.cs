@@ -208,8 +208,9 @@ internal sealed class ShardMaps(string home)
         return tables;
     }
 
-    /// <summary>The map of a table that anybody has read last; null before that.</summary>
-    public ShardMap? Last(uint spaceId) => parsed.TryGet(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
+    /// <summary>The map for estimates: the committed one, or the one last read while the table's CREATE is still open.</summary>
+    public ShardMap? Recent(Database database, uint spaceId) => database.Schema.Space(spaceId) is not null ? FindNow(database, spaceId)
+        : parsed.TryGet(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
 
     private ShardMap? Find(Transaction transaction, uint spaceId, ReadOnlySpan<byte> key)
     {

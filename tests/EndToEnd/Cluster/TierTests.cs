@@ -101,6 +101,15 @@ public sealed class TierTests : IDisposable
         // and by itself
         await home.ScalarAsync("INSERT INTO t SELECT g, 1 FROM generate_series(1001, 3000) AS x(g)");
         await ScenarioCluster.WaitAsync(home, "SELECT reltuples FROM pg_class WHERE relname = 't'", "3000");
+
+        // The owner fills these tables. No statement at the home reads their bucket maps before ANALYZE.
+        for (int rows = 1; rows <= 30; rows++)
+        {
+            await home.ScalarAsync($"CREATE TABLE t{rows} (id INT PRIMARY KEY) DISTRIBUTED BY (id) IN TIER cold");
+            await home.ScalarAsync($"INSERT INTO t{rows} SELECT generate_series(1, {rows})");
+            await home.ScalarAsync($"ANALYZE t{rows}");
+            Assert.Equal([$"{rows}"], await ScenarioCluster.RowsAsync(home, $"SELECT reltuples FROM pg_class WHERE relname = 't{rows}'"));
+        }
     }
 
     /// <summary>Nobody leaves who has rows; the tier's last replicaset may, when its tables are gone.</summary>

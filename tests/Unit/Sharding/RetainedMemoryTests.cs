@@ -45,8 +45,8 @@ public sealed class RetainedMemoryTests
             }
         }
 
-        Assert.NotNull(maps.Last(tables[0]));
-        Assert.InRange(tables.Count(table => maps.Last(table) is not null), 1, 260);
+        Assert.NotNull(maps.Recent(shards.Database, tables[0]));
+        Assert.InRange(tables.Count(table => maps.Recent(shards.Database, table) is not null), 1, 260);
     }
 
     [Fact]
