@@ -3,7 +3,7 @@ using Picodata.Sql.Types;
 namespace Picodata.PgWire;
 
 /// <summary>Strings of the few statement and portal names that a client repeats, so that a Bind makes no string. Thread-safe.</summary>
-internal sealed class NameCache(TypeContext types)
+internal sealed class NameCache
 {
     /// <summary>No share counts the entries, so a longer name is not kept.</summary>
     private const int LongestKept = 128;
@@ -12,16 +12,16 @@ internal sealed class NameCache(TypeContext types)
 
     private readonly Entry?[] _entries = new Entry?[Size];
 
-    public string Get(ReadOnlySpan<byte> bytes)
+    public string Get(ReadOnlySpan<byte> bytes, ClientEncoding encoding)
     {
         if (bytes.IsEmpty)
         {
             return "";
         }
 
-        if (!types.Encoding.IsUtf8 || bytes.Length > LongestKept)
+        if (!encoding.IsUtf8 || bytes.Length > LongestKept)
         {
-            return types.Encoding.Decode(bytes);
+            return encoding.Decode(bytes);
         }
 
         int slot = (bytes[^1] + (bytes.Length * 7)) % Size;

@@ -54,7 +54,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Not null: the client is another instance, which has asked for them.</summary>
     public SessionNotes? Notes { get; init; }
 
-    private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output, new NameCache(session.Types));
+    private SessionMessages Messages => field ??= new SessionMessages(session, writer, _output, new NameCache());
 
     /// <summary>Not null while the client's instance may be running a round for it.</summary>
     private SessionNotes? RestingNotes => _isAtRest ? Notes : null;

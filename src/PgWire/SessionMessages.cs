@@ -77,7 +77,7 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
     private ValueTask ParseAsync(ReadOnlyMemory<byte> body)
     {
         var message = new MessageParser(body.Span);
-        string name = names.Get(message.CStringBytes());
+        string name = names.Get(message.CStringBytes(), session.Types.Encoding);
         string sql = session.Types.Encoding.Decode(message.CStringBytes());
         uint[] oids = message.ParameterOids();
         message.End();
@@ -107,8 +107,8 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
     private ValueTask BindAsync(ReadOnlyMemory<byte> body)
     {
         var message = new MessageParser(body.Span);
-        string portalName = names.Get(message.CStringBytes());
-        string statementName = names.Get(message.CStringBytes());
+        string portalName = names.Get(message.CStringBytes(), session.Types.Encoding);
+        string statementName = names.Get(message.CStringBytes(), session.Types.Encoding);
         IPreparedStatement statement = session.GetStatement(statementName);
         (Datum[] parameters, short[] formats) = BindMessage.Read(ref message, statement, session.Types);
         if (formats.Length > 1 && formats.Length != (statement.Columns?.Count ?? 0))
@@ -155,7 +155,7 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
     private ValueTask ExecuteAsync(ReadOnlyMemory<byte> body)
     {
         var message = new MessageParser(body.Span);
-        IPortal portal = session.GetPortal(names.Get(message.CStringBytes()));
+        IPortal portal = session.GetPortal(names.Get(message.CStringBytes(), session.Types.Encoding));
         int maxRows = message.Int32();
         message.End();
         output.BeginPortal(portal.Columns, portal.ResultFormats);
@@ -181,7 +181,7 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
     {
         var message = new MessageParser(body);
         byte kind = message.Byte();
-        string name = names.Get(message.CStringBytes());
+        string name = names.Get(message.CStringBytes(), session.Types.Encoding);
         message.End();
         return kind is (byte)'S' or (byte)'P'
             ? (kind, name)

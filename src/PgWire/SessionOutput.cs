@@ -53,9 +53,12 @@ internal sealed class SessionOutput(PgConnection connection, FrameWriter writer,
         }
     }
 
-    public override ValueTask FlushAsync(CancellationToken cancel)
+    public override ValueTask FlushAsync(CancellationToken cancel) => SendAsync(Writer);
+
+    /// <summary>Throws <see cref="ClientLostException"/> when the client has gone.</summary>
+    public static ValueTask SendAsync(FrameWriter writer)
     {
-        ValueTask<bool> flush = Writer.FlushAsync();
+        ValueTask<bool> flush = writer.FlushAsync();
         return flush.IsCompletedSuccessfully && flush.Result ? default : Await(flush);
 
         static async ValueTask Await(ValueTask<bool> pending)

@@ -17,7 +17,7 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
         }
 
         // The home commits a block that has only notified as cheaply as it would deliver for it.
-        var batch = new DirectBatch(block.Id, DirectSessions.DatabaseOf(profile), block.Notifications);
+        var batch = new DirectBatch(block.Id, Profiles.DatabaseOf(profile), block.Notifications);
         return Array.Exists(block.Parts, HasWritten)
             ? direct.Places.Courier!.CommitAsync(batch, CommitPartsAsync, OutcomeOf)
             : default;

@@ -51,7 +51,7 @@ internal sealed class BlockWatcher(DirectStatements direct, RoundStopper rounds)
 
     /// <summary>A block cannot be handed over while an answer is streaming. Its parts are kept alive until then.</summary>
     private bool NeedsHome(ClientBlock open) => !rounds.IsStreaming
-        && (wanted?.Id == open.State.Id || (!rounds.IsRunning && DirectSessions.LimitsIdleTime(open.Profile, open.State)));
+        && (wanted?.Id == open.State.Id || (!rounds.IsRunning && Profiles.LimitsIdleTime(open.Profile, open.State)));
 
     private void Check()
     {

@@ -79,9 +79,9 @@ internal sealed class DirectClient : IDisposable
     public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
         bool mayName = session.Settings is not null && Untold.HasRoom;
-        DirectRound? round = DirectRound.Read(buffer, name => Untold.Find(name, find), mayName, !session.MayHaveCursors);
+        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName);
         bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
-        return fixesTypes && DirectSessions.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
+        return fixesTypes && Profiles.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
 
     /// <summary>True when these bytes hold no round yet, and the client is about to send the rest.</summary>

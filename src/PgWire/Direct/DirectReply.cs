@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -31,7 +32,7 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>The <see cref="DirectText.Shape"/> of the statement of <see cref="DirectRequest.Describes"/>; else 0.</summary>
     public ulong Shape { get; init; }
 
-    /// <summary>That statement's ParameterDescription, and its RowDescription or NoData; else empty.</summary>
+    /// <summary>That statement's ParameterDescription, and its RowDescription or NoData, in UTF-8; else empty.</summary>
     public byte[] Description { get => field ?? []; init; }
 
     /// <summary>True when the answer has an ErrorResponse.</summary>
@@ -43,9 +44,9 @@ public readonly record struct DirectReply(byte[]? Answer)
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 
     /// <summary>A reply whose answer is only an ErrorResponse.</summary>
-    internal static DirectReply Of(DbException error)
+    internal static DirectReply Of(DbException error, ClientEncoding encoding)
     {
-        using var writer = new FrameWriter();
+        using var writer = new FrameWriter { Types = new TypeContext { Encoding = encoding } };
         writer.Error(error, "ERROR");
         return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
     }

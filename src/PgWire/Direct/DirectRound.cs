@@ -29,6 +29,7 @@ internal sealed class DirectRound
 
     private readonly Func<string, StatementText?> find;
     private readonly bool mayName, mayNamePortals;
+    private readonly ClientEncoding encoding;
     private int preparedCharacters;
 
     /// <summary>Of the messages that were read, the bytes up to the end of the last Execute or Flush.</summary>
@@ -42,11 +43,10 @@ internal sealed class DirectRound
 
     private int executes;
 
-    private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals) =>
-        (this.find, this.mayName, this.mayNamePortals) = (find, mayName, mayNamePortals);
+    private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals, ClientEncoding encoding) =>
+        (this.find, this.mayName, this.mayNamePortals, this.encoding) = (find, mayName, mayNamePortals, encoding);
 
-    /// <summary>The encoding of a direct round is always UTF-8.</summary>
-    public static NameCache Names { get; } = new(TypeContext.Default);
+    public static NameCache Names { get; } = new();
 
     public ReadOnlyMemory<byte> Messages { get; private set; }
 
@@ -89,8 +89,8 @@ internal sealed class DirectRound
     /// </summary>
     /// <param name="find">Gives the client's prepared statements.</param>
     /// <param name="mayName">It gives all of them, so the round may prepare and close named ones.</param>
-    /// <param name="mayNamePortals">The client's session holds no cursor.</param>
-    public static DirectRound? Read(in ReadOnlySequence<byte> buffer, Func<string, StatementText?> find, bool mayName, bool mayNamePortals)
+    public static DirectRound? Read(
+        in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find, bool mayName)
     {
         if (buffer.IsEmpty || !MayHold(buffer.FirstSpan[0]))
         {
@@ -101,7 +101,7 @@ internal sealed class DirectRound
         ReadOnlyMemory<byte> all = start.IsSingleSegment ? start.First : start.ToArray();
         try
         {
-            var round = new DirectRound(find, mayName, mayNamePortals);
+            var round = new DirectRound(find, mayName, !session.MayHaveCursors, Profiles.EncodingOf(session.Profile));
             return round.TryRead(all) ? round : round.openLength > 0 && !IsArriving(buffer, inBlock: false) ? round.OpenPart() : null;
         }
         catch (DbException)
@@ -176,6 +176,8 @@ internal sealed class DirectRound
         return closes;
     }
 
+    private string NameIn(ref MessageParser message) => Names.Get(message.CStringBytes(), encoding);
+
     private bool Exists(string name) => Closed?.Contains(name) != true && find(name) is not null;
 
     /// <summary>Reads messages until one ends the round, one cannot be direct, or none is left. True for a complete round.</summary>
@@ -188,7 +190,7 @@ internal sealed class DirectRound
             if (type == 'Q' && isFirst)
             {
                 var query = new MessageParser(body.Span);
-                Steps.Add(new RoundStep("", new DirectText(query.CString(), null)));
+                Steps.Add(new RoundStep("", new DirectText(encoding.Decode(query.CStringBytes()), null)));
                 return query.IsAtEnd;
             }
 
@@ -214,17 +216,17 @@ internal sealed class DirectRound
             case ('H', _):
                 return body.IsEmpty;
             case ('P', _):
-                return TryParse(Names.Get(message.CStringBytes()), new DirectText(message.CString(), message.ParameterOids()));
+                return TryParse(NameIn(ref message), new DirectText(encoding.Decode(message.CStringBytes()), message.ParameterOids()));
             case ('B', _):
-                return MayBeOwn(message.CStringBytes()) && TryBind(Names.Get(message.CStringBytes()), body[^message.Rest().Length..]);
+                return MayBeOwn(message.CStringBytes()) && TryBind(NameIn(ref message), body[^message.Rest().Length..]);
             case ('E', _) or ('C' or 'D', 'P'):
                 UsesPortals = true;
                 return MayBeOwn(message.CStringBytes());
             case ('D', 'S'):
                 describes = true;
-                return TextOf(Names.Get(message.CStringBytes())) is not null;
+                return TextOf(NameIn(ref message)) is not null;
             case ('C', 'S') when mayName && Steps.Count == 0 && !describes && body.Span is [_, not 0, ..]:
-                TryClose(message.CString());
+                TryClose(NameIn(ref message));
                 message.End();
                 Closes++;
                 return true;
@@ -240,7 +242,7 @@ internal sealed class DirectRound
         if (Messages.Length > openLength)
         {
             // The later messages have changed this round.
-            open = new DirectRound(find, mayName, mayNamePortals);
+            open = new DirectRound(find, mayName, mayNamePortals, encoding);
             open.TryRead(Messages[..openLength]);
         }
 

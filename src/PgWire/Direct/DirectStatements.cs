@@ -99,7 +99,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             error = new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
         }
 
-        return request.MayCommit ? DirectReply.Of(error) : default;
+        return request.MayCommit ? DirectReply.Of(error, Profiles.EncodingOf(request.Profile)) : default;
     }
 
     /// <summary>The home can answer such a request as well, so a silent replicaset is soon given up.</summary>

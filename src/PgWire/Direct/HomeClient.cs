@@ -84,13 +84,10 @@ internal sealed class HomeClient : IDisposable
 
     public void Dispose() => client.Dispose();
 
-    private static async ValueTask SendAsync(FrameWriter writer, AnswerPiece piece)
+    private static ValueTask SendAsync(FrameWriter writer, AnswerPiece piece)
     {
         writer.Bytes(piece.Bytes);
-        if (!await writer.FlushAsync().ConfigureAwait(false))
-        {
-            throw new ClientLostException();
-        }
+        return SessionOutput.SendAsync(writer);
     }
 
     private static bool RunsNothing(byte type, ReadOnlySpan<byte> body) =>

@@ -10,23 +10,23 @@ namespace Picodata.PgWire;
 internal sealed class IdleClock(TimeProvider time, Action expire) : IDisposable
 {
     private readonly Lock gate = new();
-    private byte[]? profile;
     private TimeSpan limit;
     private long idleSince;
-    private ITimer? timer;
+    private volatile ITimer? timer;
 
     /// <summary>Call this when the client has got the end of an answer.</summary>
     /// <param name="current">The session's profile; null when the session keeps the time itself.</param>
     public void Restart(byte[]? current)
     {
+        TimeSpan next = Profiles.IdleLimitOf(current);
+        if (next == TimeSpan.Zero && timer is null)
+        {
+            return;
+        }
+
         lock (gate)
         {
-            if (!ReferenceEquals(profile, current))
-            {
-                (profile, limit) = (current, current is null ? default : DirectSessions.IdleLimitOf(current));
-            }
-
-            if (limit > TimeSpan.Zero)
+            if ((limit = next) > TimeSpan.Zero)
             {
                 idleSince = time.GetTimestamp();
                 timer ??= time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

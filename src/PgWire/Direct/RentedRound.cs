@@ -150,7 +150,7 @@ internal sealed class RentedRound : IDisposable
     {
         DirectText text = session.Sql.TextOf(name)?.Direct ?? throw session.Refuse(HomeReason.Command);
         IPreparedStatement statement = session.Sql.GetStatement(name);
-        using var types = new FrameWriter { Types = session.Sql.Types };
+        using var types = new FrameWriter();
         types.ParameterDescription(statement.ParameterTypes);
         types.RowDescription(statement.Columns, []);
         return (text.Shape, types.Written.ToArray());

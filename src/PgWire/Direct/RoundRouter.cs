@@ -209,7 +209,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     /// current definitions.
     /// </summary>
     private DirectOwner? ReplicaOf(KeyFinder keys, DirectRequest request, DirectRound round, int bucket) =>
-        IsAlone(keys) && request.Describes is null && DirectSessions.MayPreferReplica(request.Profile, round.Steps[^1].Text)
+        IsAlone(keys) && request.Describes is null && Profiles.MayPreferReplica(request.Profile, round.Steps[^1].Text)
         && keys.ReaderOf(keys.Found[0]) is not Reader.Leader and var reader
             ? places.ReplicaOf(keys.Found[0].Tables[0], bucket, reader)
             : null;

@@ -11,7 +11,7 @@ namespace Picodata.PgWire;
 /// 1 when it can be resumed; the cancel key, and the two fields of <see cref="SessionState"/>.
 ///
 /// Bytes have their length in front (int32; -1: as before). A statement is 1 (gone), 2 or 3 (direct), and its name; unless it is gone its text,
-/// the oids of its parameters as in Parse, and its shape (int64). A 0 ends them.
+/// the oids of its parameters as in Parse, and its shape (int64). A 0 ends them. Texts are UTF-8, whatever the client's encoding is.
 ///
 /// A note without a body says that a cancel has reached the resting session. Release 0.2.0 ignores it.
 /// </summary>
@@ -114,10 +114,12 @@ internal sealed class SessionNotes
     public static void WriteStatement(FrameWriter writer, string name, StatementText? statement)
     {
         writer.Byte(statement is null ? Gone : statement.IsDirect ? Direct : AtHome);
-        writer.CString(name);
+        writer.Text(name);
+        writer.Byte(0);
         if (statement is { Text: var text })
         {
-            writer.CString(text.Sql);
+            writer.Text(text.Sql);
+            writer.Byte(0);
             writer.Int16((short)text.ParameterOids!.Length);
             foreach (uint oid in text.ParameterOids)
             {
@@ -180,7 +182,7 @@ internal sealed class SessionNotes
 
         if (profile is null)
         {
-            // the encoding may not be UTF-8 now: what has to be taken back waits for a profile
+            // What has to be taken back waits for a profile.
             changed.RemoveWhere(name => !told.ContainsKey(name));
         }
         else

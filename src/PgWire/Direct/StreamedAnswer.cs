@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -55,7 +56,7 @@ internal sealed class StreamedAnswer(Func<AnswerPiece, ValueTask> send) : IAnswe
     public DirectReply CutOff() => DirectReply.Of(new DbException(
         SqlStates.ConnectionFailure, "the result of the query is incomplete",
         "A replicaset with its rows, or the home replicaset, has failed or changed its primary.",
-        "Run the transaction again. `picodata status` shows which instances are unavailable.")) with
+        "Run the transaction again. `picodata status` shows which instances are unavailable."), ClientEncoding.Utf8) with
     {
         Block = failed,
     };

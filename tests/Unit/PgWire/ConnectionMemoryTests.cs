@@ -36,11 +36,12 @@ public sealed class ConnectionMemoryTests
     [Fact]
     public void Only_short_names_are_cached()
     {
-        var names = new NameCache(TypeContext.Default);
+        var names = new NameCache();
+        string Get(byte[] bytes) => names.Get(bytes, ClientEncoding.Utf8);
         byte[] name = [.. Enumerable.Repeat((byte)'n', 1000)];
-        Assert.Same(names.Get(name.AsSpan(0, 63)), names.Get(name.AsSpan(0, 63)));
-        Assert.NotSame(names.Get(name), names.Get(name));
-        Assert.Equal(new string('n', 1000), names.Get(name));
+        Assert.Same(Get(name[..63]), Get(name[..63]));
+        Assert.NotSame(Get(name), Get(name));
+        Assert.Equal(new string('n', 1000), Get(name));
     }
 
     [Fact]

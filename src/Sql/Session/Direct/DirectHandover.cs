@@ -137,15 +137,14 @@ internal sealed class DirectHandover(
 
     private byte[]? MakeProfile()
     {
-        if (!settings.GetBool("direct_statements") || transaction.Isolation == IsolationLevel.Serializable
-            || !settings.Types.Encoding.IsUtf8)
+        if (!settings.GetBool("direct_statements") || transaction.Isolation == IsolationLevel.Serializable)
         {
             return null;
         }
 
         IEnumerable<(string Name, string Value)> travelling = settings.Stored()
             .Where(setting => SettingDef.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
-        return DirectSessions.ProfileOf(
+        return Profiles.Write(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }
 

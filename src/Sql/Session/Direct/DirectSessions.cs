@@ -1,13 +1,10 @@
-using System.Globalization;
 using Picodata.Core;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
 /// <summary>
 /// The pool of <see cref="RentedSession"/>s. They keep no client's state between rounds, so clients with one profile share them.
-///
-/// A profile is MessagePack values: the id of who has logged in, the oid and the name of the database, then names and stored values of settings. Thread-safe.
+/// Thread-safe.
 /// </summary>
 public sealed class DirectSessions
 {
@@ -16,8 +13,6 @@ public sealed class DirectSessions
 
     /// <summary>The same for the prepared statements that they keep, which count in their users' memory.</summary>
     private const long MostIdleBytes = 8 << 20;
-
-    private const int FieldsBeforeSettings = 3;
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
@@ -55,64 +50,6 @@ public sealed class DirectSessions
         }
 
         return session;
-    }
-
-    /// <summary>
-    /// True when the session must stamp a statement that it describes. A profile names only settings that differ from their defaults.
-    /// A value that contains this name merely sends statements to the home.
-    /// </summary>
-    public static bool InvalidatesStatements(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_stmt_invalidation"u8) >= 0;
-
-    /// <summary>True when the home has to watch how long a block of this client is idle.</summary>
-    public static bool LimitsIdleTime(ReadOnlySpan<byte> profile, BlockState block) =>
-        profile.IndexOf("idle_in_transaction_session_timeout"u8) >= 0
-        || block.Settings.Any(setting => setting.Name == "idle_in_transaction_session_timeout");
-
-    /// <summary>The <c>idle_session_timeout</c> of a profile; zero for none.</summary>
-    public static TimeSpan IdleLimitOf(ReadOnlySpan<byte> profile)
-    {
-        var reader = new MsgPackReader(profile);
-        for (int i = 0; i < FieldsBeforeSettings; i++)
-        {
-            reader.Skip();
-        }
-
-        while (!reader.AtEnd)
-        {
-            if ((reader.ReadString(), reader.ReadString()) is ("idle_session_timeout", var milliseconds))
-            {
-                return TimeSpan.FromMilliseconds(double.Parse(milliseconds, CultureInfo.InvariantCulture));
-            }
-        }
-
-        return TimeSpan.Zero;
-    }
-
-    /// <summary>A cheap test before <see cref="KeyFinder.ReaderOf"/>. False when only a primary may run the statement.</summary>
-    public static bool MayPreferReplica(ReadOnlySpan<byte> profile, DirectText text) =>
-        text.MayPreferReplica || profile.IndexOf("read_preference"u8) >= 0;
-
-    /// <summary>The oid of a profile's database.</summary>
-    public static uint DatabaseOf(ReadOnlySpan<byte> profile)
-    {
-        var reader = new MsgPackReader(profile);
-        reader.Skip();
-        return reader.ReadUInt32();
-    }
-
-    internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
-    {
-        var profile = new MsgPackWriter();
-        profile.WriteUInt64(login);
-        profile.WriteUInt64(databaseOid);
-        profile.WriteString(database);
-        foreach ((string name, string value) in settings)
-        {
-            profile.WriteString(name);
-            profile.WriteString(value);
-        }
-
-        return profile.ToArray();
     }
 
     internal void GiveBack(byte[] profile, RentedSession session)
@@ -188,14 +125,7 @@ public sealed class DirectSessions
 
     private RentedSession? Open(byte[] profile)
     {
-        var reader = new MsgPackReader(profile);
-        (uint login, uint databaseOid, string database) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString());
-        var settings = new List<(string, string)>();
-        while (!reader.AtEnd)
-        {
-            settings.Add((reader.ReadString(), reader.ReadString()));
-        }
-
+        (uint login, uint databaseOid, string database, List<(string, string)> settings) = Profiles.Read(profile);
         try
         {
             return engine.State.Users.Find(login) is { } user

@@ -13,7 +13,7 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>An owner answers with an error, or lets a function catch it, only when the home would have raised it too.</summary>
 public sealed class RentedRoundTests : IAsyncLifetime
 {
-    private static readonly byte[] Profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+    private static readonly byte[] Profile = Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
     private SpreadPlaces places = null!;
 

@@ -15,7 +15,7 @@ public sealed class RentedSessionTests : IAsyncLifetime
     private const string Add = "update t set n = n + 1 where id = 1";
     private const string Long = "select sum(g) from t, generate_series(1, 9) g where id = 1";
 
-    private static readonly byte[] Profile = DirectSessions.ProfileOf(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+    private static readonly byte[] Profile = Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
     private readonly ManualTime time = new();
     private SpreadPlaces places = null!;
