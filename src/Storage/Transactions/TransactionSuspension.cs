@@ -50,6 +50,18 @@ public sealed partial class Transaction
         NextStatement();
     }
 
+    /// <summary>
+    /// Gives the statements inside a suspended one views of their own, from the running one on. That one must not have read anything.
+    /// </summary>
+    public void StopSharingView()
+    {
+        if (SharesView)
+        {
+            (suspended, view) = (suspended! with { SharesView = false }, KeepsView ? view : null);
+            NextStatement();
+        }
+    }
+
     /// <summary>The statement that was suspended last runs again.</summary>
     public void Resume()
     {

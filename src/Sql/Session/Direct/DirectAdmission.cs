@@ -14,11 +14,8 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     private Run? running;
     private bool hasRunPlan;
 
-    /// <summary>True when the last plan is the round's first, only reads, and may take long.</summary>
-    private bool maySeal;
-
-    /// <summary>True when the last plan is the round's only one, and may send its rows before its end.</summary>
-    private bool mayStream;
+    /// <summary>The last plan, if it is the round's first, only reads and calls no stored function. Else null.</summary>
+    private CachedPlan? loneQuery;
 
     /// <summary>True until a round that was placed without a key has used spread rows.</summary>
     private bool mayTravel;
@@ -26,6 +23,9 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     public RoundDraws Draws { get; } = new(evaluation);
 
     private IDirectTicket Ticket => running!.Value.Ticket!;
+
+    /// <summary>True when the last plan may send its rows before its end.</summary>
+    private bool MayStream => loneQuery is { Keyed.MayStream: true } && round.MayStream;
 
     /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
     public void Begin(RoundTerms terms, RoundWatch watch, SessionTransaction transaction, uint login)
@@ -40,7 +40,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
 
     public void End()
     {
-        (running, hasRunPlan, mayStream) = (null, false, false);
+        (running, hasRunPlan, loneQuery) = (null, false, null);
         Draws.End();
     }
 
@@ -71,11 +71,11 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         bool isCurrent = isNested || plan.Catalog.Catalog.Version == run.CatalogVersion;
         refusal.Require(isCurrent && HasTables(plan.Keyed), HomeReason.Unavailable);
 
-        bool isFirstQuery = !hasRunPlan && !isNested && plan is { CallsRoutines: false, Keyed: { Writes: false, Draws: false } };
-        (maySeal, mayStream) = (isFirstQuery && !plan.IsBrief, isFirstQuery && plan.Keyed.MayStream && round.MayStream);
+        refusal.Require(!round.HasLostMoment, HomeReason.OtherRows);
+        loneQuery = !hasRunPlan && !isNested && plan is { CallsRoutines: false, Keyed: { Writes: false, Draws: false } } ? plan : null;
 
         // The limits of a round would end it later, and the work would be done twice.
-        refusal.Require(!plan.Keyed.IsLarge || mayStream || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
+        refusal.Require(!plan.Keyed.IsLarge || MayStream || (isNested && !plan.Keyed.Writes), HomeReason.TooLong);
         if (!plan.IsBrief || (hasRunPlan && !isNested))
         {
             run.Watch.Start();
@@ -86,10 +86,10 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     }
 
     /// <summary>Call this when a plan has begun at all places. A long query is not repeated for changes that it cannot see.</summary>
-    public void NoteBegun(Transaction local) => _ = maySeal && Seal(local);
+    public void NoteBegun(Transaction local) => _ = loneQuery is { IsBrief: false } && Seal(local);
 
     /// <summary>Returns true when the running query may send its rows now, because no change can make it run again.</summary>
-    public bool TrySealForStream(Transaction local) => mayStream && Seal(local);
+    public bool TrySealForStream(Transaction local) => MayStream && Seal(local);
 
     /// <summary>Requires that a query has all its rows here. It reads the newest ones, so the round's branches cannot serve it.</summary>
     public void AdmitBeyondView(CachedPlan plan, Datum[] parameters)
@@ -124,8 +124,8 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         HomeReason.Unavailable);
 
     /// <summary>
-    /// A run in a stable function that shares its caller's view is left to the client's session: other owners would show it newer rows
-    /// than this one.
+    /// Call this before a plan begins at other replicasets. They lack the view of a stable function's caller, so such a function stops
+    /// sharing it. A statement would otherwise see rows of two moments.
     /// </summary>
     public List<ShardAccess> AccessesOf(KeyedPlan keyed, Datum[] parameters, Transaction local)
     {
@@ -137,7 +137,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             throw refusal.SendTo(first);
         }
 
-        refusal.Require(!local.SharesView, HomeReason.OtherRows);
+        local.StopSharingView();
         return accesses;
     }
 
@@ -157,7 +157,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     {
         running!.Value.Watch.Start();
         mayTravel = false;
-        return round.Coordinate();
+        return round.Coordinate(isLoneQuery: loneQuery is not null);
     }
 
     private bool Seal(Transaction local)

@@ -41,6 +41,9 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>True in a REPEATABLE READ block whose part is open, until the block has a snapshot.</summary>
     public bool LacksSnapshot => part is { Transaction.KeepsView: true } && (Block!.Snapshot ?? taken) is null;
 
+    /// <summary>True when a query has read other replicasets at a moment that no later statement could share, but would have to.</summary>
+    public bool HasLostMoment => elsewhere is not null && Block is null && storage!.KeepsView;
+
     /// <summary>Those that the round commits outside of a block.</summary>
     public Notification[] Notifications { get; private set; } = [];
 
@@ -88,10 +91,10 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
             : throw refusal.Refuse(HomeReason.Unavailable);
 
     /// <inheritdoc cref="IDirectTicket.Coordinate"/>
-    public IShardedTransaction Coordinate()
+    public IShardedTransaction Coordinate(bool isLoneQuery)
     {
-        // Outside a block, REPEATABLE READ keeps a view of this replicaset alone.
-        refusal.Require(!storage!.KeepsView || (Block?.Snapshot ?? taken) is not null, HomeReason.OtherRows);
+        // Outside a block, REPEATABLE READ has no snapshot of other replicasets. For one query, the views of a statement are as good.
+        refusal.Require(!storage!.KeepsView || (Block is null ? isLoneQuery : (Block.Snapshot ?? taken) is not null), HomeReason.OtherRows);
         return elsewhere = Ticket.Coordinate(storage, Block?.Id ?? evaluation.Chance.NextUuid(), Block?.Parts ?? [])
             ?? throw refusal.Refuse(HomeReason.OtherRows);
     }
