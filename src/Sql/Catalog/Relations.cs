@@ -466,6 +466,9 @@ public sealed class VirtualTableDef : Relation
     /// <summary>Shown as a view in pg_class (pg_settings, information_schema).</summary>
     public bool IsShownAsView { get; init; }
 
+    /// <summary>True for the rows that a trigger is given. They are wherever its statement runs.</summary>
+    internal bool IsTransition { get; init; }
+
     /// <summary>For the planner.</summary>
     internal double EstimatedRows { get; init; } = 200;
 

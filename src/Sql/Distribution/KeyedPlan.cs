@@ -80,7 +80,8 @@ internal sealed class KeyedPlan
     /// <param name="root">As the planner has made it, without fragments.</param>
     public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)
     {
-        RelationAccess[] accesses = [.. bound.AllAccesses.Where(access => access.Relation is not ViewDef)];
+        RelationAccess[] accesses =
+            [.. bound.AllAccesses.Where(access => access.Relation is not (ViewDef or VirtualTableDef { IsTransition: true }))];
         if ((obstacle = HomeObstacle.Among(accesses)) is not null)
         {
             return null;

@@ -96,7 +96,7 @@ internal static class CatalogFunctions
 
     private static Datum SerialSequence(ReadOnlySpan<Datum> arguments, EvaluationContext context)
     {
-        CatalogSnapshot catalog = context.System().Catalog;
+        CatalogSnapshot catalog = context.Feature<ISessionCatalog>().Catalog;
         uint oid = new CatalogNames(catalog).FindRelation(arguments[0].AsText)
             ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{arguments[0].AsText}\" does not exist");
         string column = arguments[1].AsText;

@@ -188,10 +188,6 @@ public interface ISystemAccess : ISessionCatalog
     /// <param name="column">Attribute number, 0 for the object itself.</param>
     string? Comment(uint classOid, uint objectOid, int column) => null;
 
-    /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
-    /// <param name="columns">Attribute numbers; empty for any one column; null for the whole relation.</param>
-    bool HasPrivilege(string role, uint relationOid, string privilege, int[]? columns = null) => true;
-
     /// <summary>True when policies of the table count for the user.</summary>
     bool HasPolicies(TableDef table) => false;
 

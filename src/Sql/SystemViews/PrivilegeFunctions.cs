@@ -19,7 +19,9 @@ internal static class PrivilegeFunctions
     /// <summary>Whose rights are asked for.</summary>
     private sealed record Asker(EvaluationContext Context, UserCatalog Users, UserEntry User)
     {
-        public CatalogSnapshot Catalog => Context.System().Catalog;
+        public ISessionCatalog Session => Context.Feature<ISessionCatalog>();
+
+        public CatalogSnapshot Catalog => Session.Catalog;
 
         public bool IsAdmin => User.Id == UserCatalog.Admin;
 
@@ -78,7 +80,11 @@ internal static class PrivilegeFunctions
             UserEntry user = arguments.Length > width + 1
                 ? RoleOf(arguments[0], users) ?? users.Find(UserCatalog.Public)!
                 : session.Viewer!;
-            return question(new Asker(context, users, user), arguments[^(width + 1)..^1], arguments[^1].AsText);
+            Datum answer = question(new Asker(context, users, user), arguments[^(width + 1)..^1], arguments[^1].AsText);
+
+            // The definition of a temporary object may not have arrived at an owner yet.
+            context.RequireHome(when: answer.IsNull);
+            return answer;
         });
     }
 
@@ -104,7 +110,8 @@ internal static class PrivilegeFunctions
             : null;
         bool isOwner = relation is null or VirtualTableDef ? asker.Users.HasRightsOf(asker.User.Id, relation is null ? owner.Value : UserCatalog.Admin) : asker.Owns(AccessObject.Of(relation));
         return Any(privileges, isOwner, word => word is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" or "REFERENCES" or "TRIGGER" or "USAGE") ? null
-            : relation is null ? isOwner : asker.Context.System().HasPrivilege(asker.User.Name, oid, word, columns), word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word, columns?.FirstOrDefault() ?? 0));
+            : relation is null ? isOwner : asker.Session.HasPrivilege(asker.User.Name, oid, word, columns),
+            word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word, columns?.FirstOrDefault() ?? 0));
     }
 
     /// <summary>False for a dropped column, and for a number that no column has; 42703 for such a name.</summary>

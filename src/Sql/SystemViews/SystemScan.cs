@@ -13,7 +13,9 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public Storage.Transaction Transaction => context.Transaction;
 
-    public ISystemAccess Session { get; } = context.Session as ISystemAccess ?? new NoSession(context);
+    /// <summary>A session that offers only the catalog leaves the statement to the home.</summary>
+    public ISystemAccess Session { get; } =
+        context.Session as ISystemAccess ?? (context.Session as ISessionCatalog)?.Evaluation!.System() ?? new NoSession(context);
 
     public Visibility Visible => field ??= new Visibility(Session);
 

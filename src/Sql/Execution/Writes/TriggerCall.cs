@@ -49,6 +49,7 @@ internal sealed class TriggerCall
             Oid = 0,
             Schema = "",
             Name = name,
+            IsTransition = true,
             Columns = [.. Row.Columns!.Select((column, i) => new ColumnDef(column.Name, column.Type) { Ordinal = i })],
             Rows = scan => ((ISessionCatalog)scan.Session!).Evaluation!.Feature<ITriggerCalls>()
                 .Firing?.Changes is { } changes ? isNew ? changes.New : changes.Old : [],

@@ -319,7 +319,7 @@ internal sealed class StatementRunner(
         Now = evaluation.Types.TransactionTimestamp,
         Catalog = catalog.Catalog,
         Transaction = current,
-        Session = evaluation.Feature<ISystemAccess>(),
+        Session = evaluation.Feature<ISessionCatalog>(),
         UserName = rights.Actor.Name,
         DatabaseName = evaluation.Session!.Database,
         Cancel = work.Token,

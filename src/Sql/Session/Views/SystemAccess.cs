@@ -118,39 +118,6 @@ internal sealed class SystemAccess(
 
     bool ISystemAccess.HasPolicies(TableDef table) => rights.Reader.Count(table, rights.Reader.Actor);
 
-    bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege, int[]? columns)
-    {
-        CatalogState catalog = transaction.Catalog;
-        UserCatalog users = transaction.Users;
-        if (users.Find(role) is not { } entry || catalog.Catalog.FindRelation(relationOid) is not { } relation)
-        {
-            return false;
-        }
-
-        if (relation is VirtualTableDef)
-        {
-            return privilege == "SELECT" || entry.Id == UserCatalog.Admin;
-        }
-
-        AccessCommand command = (privilege.ToUpperInvariant(), relation) switch
-        {
-            ("SELECT", _) => AccessCommand.Select,
-            ("USAGE", SequenceDef) => AccessCommand.NextValue,
-            (_, SequenceDef) => AccessCommand.SetValue,
-            ("TRIGGER", _) => AccessCommand.CreateTrigger,
-            ("REFERENCES", _) => AccessCommand.Reference,
-            ("TRUNCATE", _) => AccessCommand.Truncate,
-            ("UPDATE", _) => AccessCommand.Update,
-            ("DELETE", _) => AccessCommand.Delete,
-            _ => AccessCommand.Insert,
-        };
-
-        // A view has the privileges of a table, though some of them allow nothing.
-        var target = AccessObject.Of(relation);
-        return AccessGate.MayColumns(
-            users, entry.Id, command, relation is ViewDef ? target with { Class = AccessClass.Table } : target, columns ?? [0]);
-    }
-
     bool ISystemAccess.CancelSession(int processId)
     {
         if (engine.Sessions.Find(processId) is not { } session)

@@ -21,7 +21,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("global_write", "DELETE FROM g_{t}"),
         ("no_table", "SELECT pg_advisory_lock(1)|SELECT 1"),
         ("home_bucket", "UPDATE {t} SET id = {home} WHERE id = {key}|UPDATE {t} SET id = {key} WHERE id = {home}"),
-        ("other_rows", "SELECT sum_{t}({key}, {other})"),
+        ("other_rows", "SET default_transaction_isolation = 'repeatable read'|UPDATE {t} SET n = n WHERE id IN ({key}, {other})"),
         ("other_rows", "BEGIN|INSERT INTO c_{t} VALUES ({key}, 1), ({other}, 1)"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
         ("error", "SELECT absent FROM {t} WHERE id = {key}"),
@@ -87,9 +87,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
             CREATE TABLE parent_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY; INSERT INTO parent_{t} VALUES (1);
             CREATE TABLE c_{t} (id bigint PRIMARY KEY, parent bigint REFERENCES parent_{t});
             CREATE TABLE u_{t} (id int PRIMARY KEY, email text UNIQUE);
-            CREATE TABLE n_{t} (id bigint PRIMARY KEY, n serial REFERENCES u_{t});
-            CREATE FUNCTION sum_{t}(a bigint, b bigint) RETURNS bigint STABLE LANGUAGE plpgsql
-            AS 'BEGIN RETURN (SELECT sum(n) FROM {t} WHERE id IN (a, b)); END'
+            CREATE TABLE n_{t} (id bigint PRIMARY KEY, n serial REFERENCES u_{t})
             """);
         return t;
     }
