@@ -95,6 +95,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
 
             Messages.SessionKnows = _isBetweenRounds = false;
+            _output.HasPrompted = Direct?.LeaveRound() == true;
             _isAtRest = _isAtRest && Direct is not null && await Direct.PrepareForAsync(type, body).ConfigureAwait(false);
             wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
@@ -156,7 +157,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             await _output.FlushAsync(default).ConfigureAwait(false);
         }
 
-        bool clock = Direct is not { InBlock: true } && connection.StartIdleClock(session, RestingNotes is { HasProfile: true });
+        bool clock = Direct is not ({ InBlock: true } or { IsPrompted: true })
+            && connection.StartIdleClock(session, RestingNotes is { HasProfile: true });
         await FillAsync().ConfigureAwait(false);
         if (clock)
         {
@@ -305,10 +307,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         reader.Skip(round.Messages.Length);
         ReadOnlyMemory<byte> rest = answer;
-        for (; rest.Length > AnswerRoom.SmallBytes; rest = rest[AnswerRoom.SmallBytes..])
+        for (; rest.Length > LargeRoom.SmallBytes; rest = rest[LargeRoom.SmallBytes..])
         {
             // The round has taken effect, so its answer must not fail for lack of the session's memory.
-            writer.Bytes(rest.Span[..AnswerRoom.SmallBytes]);
+            writer.Bytes(rest.Span[..LargeRoom.SmallBytes]);
             await _output.FlushAsync(default).ConfigureAwait(false);
         }
 

@@ -11,10 +11,17 @@ internal sealed class SessionOutput(PgConnection connection, FrameWriter writer,
 {
     private bool _copyingIn;
 
+    /// <summary>True when the client has the next CopyInResponse already, from a direct attempt.</summary>
+    public bool HasPrompted { get; set; }
+
     public override void CopyIn(bool binary, int columnCount)
     {
-        base.CopyIn(binary, columnCount);
-        _copyingIn = true;
+        if (!HasPrompted)
+        {
+            base.CopyIn(binary, columnCount);
+        }
+
+        (_copyingIn, HasPrompted) = (true, false);
     }
 
     /// <summary>COPY FROM STDIN is over, however it ended.</summary>

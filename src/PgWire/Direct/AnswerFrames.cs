@@ -21,6 +21,13 @@ internal static class AnswerFrames
         return answer.Span[..length];
     }
 
+    /// <summary>An answer without the CopyInResponse at its beginning, if it has one.</summary>
+    public static byte[] WithoutPrompt(byte[] answer)
+    {
+        ReadOnlyMemory<byte> rest = answer;
+        return DirectRound.Take(ref rest)?.Type == 'G' ? rest.ToArray() : answer;
+    }
+
     /// <summary>The code of the ErrorResponse in an answer; null when it has none.</summary>
     public static string? SqlStateOf(ReadOnlyMemory<byte> answer) => OfType(answer, 'E')
         .SelectMany(error => System.Text.Encoding.UTF8.GetString(error.Span).Split('\0'))

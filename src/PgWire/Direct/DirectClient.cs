@@ -26,19 +26,18 @@ internal sealed class DirectClient : IDisposable
     private readonly BlockWatcher watcher;
     private readonly RoundStopper rounds;
     private readonly StreamedAnswer stream;
+    private readonly RoundArrival arrival;
+    private readonly Func<AnswerPiece, ValueTask> send;
 
     /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
     private (HomeReason? Reason, long At)? failed;
 
-    /// <summary>True while it has a place in the <see cref="AnswerRoom"/>.</summary>
-    private bool hasRoom;
-
     /// <param name="spans">Null where traces are off.</param>
-    /// <param name="send">Writes a piece of a streamed answer to the client, and throws when that has gone.</param>
+    /// <param name="send">Writes a part of an answer to the client, and throws when that has gone.</param>
     public DirectClient(DirectStatements direct, DirectSpans? spans, Func<AnswerPiece, ValueTask> send)
     {
         (this.direct, this.spans, activity, stream) = (direct, spans, direct.NewActivity(), new StreamedAnswer(send));
-        rounds = new RoundStopper(direct, stream);
+        (this.send, arrival, rounds) = (send, new RoundArrival(direct.Room, Time), new RoundStopper(direct, stream));
         watcher = new BlockWatcher(direct, rounds);
     }
 
@@ -64,6 +63,9 @@ internal sealed class DirectClient : IDisposable
     /// <inheritdoc cref="StreamedAnswer.HasBegun"/>
     public bool IsStreaming => stream.HasBegun;
 
+    /// <summary>True while the client sends the data of a COPY that no session has seen yet.</summary>
+    public bool IsPrompted => arrival.PromptedAt is not null;
+
     /// <summary>True when the session needs all news even for a message that runs nothing.</summary>
     public bool HasUrgentNews => failed is not null || Block?.State is { ChangesAnalysis: true } or { IsFailed: true };
 
@@ -72,6 +74,9 @@ internal sealed class DirectClient : IDisposable
     /// <summary>Any Query fails in a failed block, and closes the unnamed portal.</summary>
     private bool QueryChangesBlock => Block?.State is { } open && (open.IsFailed || open.Portals.Any(portal => portal.Name.Length == 0));
 
+    /// <summary>The session decides whether the cancel applies to the COPY.</summary>
+    private bool IsCopyCancelled => IsPrompted && stream.Cancelled.IsCancellationRequested;
+
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>The round at the beginning of the client's bytes. Null when the session has to get these.</summary>
@@ -79,17 +84,21 @@ internal sealed class DirectClient : IDisposable
     public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
         bool mayName = session.Settings is not null && Untold.HasRoom;
-        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName);
+        int longest = IsCopyCancelled ? 0 : arrival.LimitOf(buffer);
+        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName, longest);
         bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
         return fixesTypes && Profiles.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
 
-    /// <summary>True when these bytes hold no round yet, and the client is about to send the rest.</summary>
-    public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => DirectRound.IsArriving(buffer, InBlock);
+    /// <inheritdoc cref="RoundArrival.AwaitsRest"/>
+    public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => !IsCopyCancelled && arrival.AwaitsRest(buffer, InBlock);
+
+    /// <summary>Call this when the session gets the client's bytes. After true, the client must not get its CopyInResponse again.</summary>
+    public bool LeaveRound() => arrival.End();
 
     /// <summary>
     /// Returns the answer without ReadyForQuery, or its rest after the pieces. The caller sends it, and then calls <see cref="NoteSent"/>.
-    /// After null the caller takes the news, and the session runs the round. <see cref="IOException"/> has to end the connection.
+    /// After null the session runs the round, unless <see cref="AwaitsRest"/>. <see cref="IOException"/> has to end the connection.
     /// </summary>
     public async ValueTask<byte[]?> RunAsync(DirectRound round, RestingSession session)
     {
@@ -102,7 +111,8 @@ internal sealed class DirectClient : IDisposable
         session = Untold.ApplyTo(session);
         bool onlyPrepares = round is { OnlyDescribes: true, Named: not null };
         DirectActivity? before = onlyPrepares ? activity.Shown : null;
-        (long began, string text) = (Time.GetTimestamp(), round.Steps is [.., var last] ? last.Text.Sql : activity.Shown?.Query ?? "");
+        long began = arrival.PromptedAt ?? Time.GetTimestamp();
+        string text = round.Steps is [.., var last] ? last.Text.Sql : activity.Shown?.Query ?? "";
         rounds.Begin();
         long ticket = activity.Begin(session.Key, text);
         Activity? span = spans?.Begin(round, session.ProcessId);
@@ -113,6 +123,7 @@ internal sealed class DirectClient : IDisposable
 
         DirectReply reply = await SendAsync(round, session, ticket).ConfigureAwait(false);
         reply = rounds.End() is { } stop ? reply with { Reason = stop } : reply;
+        reply = reply.Prompts || IsPrompted ? await PromptOnceAsync(session, reply, began).ConfigureAwait(false) : reply;
         reply = reply.Answer is null && stream.HasBegun ? stream.CutOff() : reply;
         if (reply.End == BlockEnd.Commit)
         {
@@ -144,7 +155,7 @@ internal sealed class DirectClient : IDisposable
         {
             await stream.FinishAsync().ConfigureAwait(false);
         }
-        else if (reply.Answer is not { Length: > AnswerRoom.SmallBytes })
+        else if (reply.Answer is { Length: <= LargeRoom.SmallBytes })
         {
             NoteSent();
         }
@@ -174,11 +185,7 @@ internal sealed class DirectClient : IDisposable
             stream.Reset();
         }
 
-        if (hasRoom)
-        {
-            hasRoom = false;
-            direct.LargeAnswers.GiveBack();
-        }
+        arrival.End();
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -245,7 +252,7 @@ internal sealed class DirectClient : IDisposable
         }
 
         bool maySendLong = HandsOverWhileSending || !(InBlock || route.BeginsBlock);
-        if (route.MayBeLarge && maySendLong && (hasRoom = direct.LargeAnswers.TryTake()))
+        if (maySendLong && (route.MayBeLarge ? arrival.TryTakeRoom() : arrival.HasRoom))
         {
             route = route with { Request = route.Request with { MayBeLarge = true } };
         }
@@ -287,9 +294,28 @@ internal sealed class DirectClient : IDisposable
             habit.Note(owner!.Replicaset);
         }
 
-        // A stream that is cut off says nothing about its plan.
-        route.Backoff?.NoteReply(stream.HasBegun ? null : reply.Refusal);
+        // A prompt and a stream that is cut off say nothing about their plan.
+        (reply.Prompts || stream.HasBegun ? null : route.Backoff)?.NoteReply(reply.Refusal);
         Draws.Pending.AddRange(reply.Drawn);
+        return reply;
+    }
+
+    /// <summary>Sends the CopyInResponse of a COPY that lacks its data, and takes it out of the later answer.</summary>
+    private async ValueTask<DirectReply> PromptOnceAsync(RestingSession session, DirectReply reply, long began)
+    {
+        if (IsPrompted)
+        {
+            return reply.Answer is { } answer ? reply with { Answer = AnswerFrames.WithoutPrompt(answer) } : reply;
+        }
+
+        // The session would take the wait for the data for idle time.
+        if (Block is not null && Profiles.LimitsIdleTime(session.Profile, Block.State))
+        {
+            return DirectReply.Left(HomeReason.Idle);
+        }
+
+        arrival.PromptedAt = began;
+        await send(new AnswerPiece(reply.Description, EndsMessage: true, null)).ConfigureAwait(false);
         return reply;
     }
 

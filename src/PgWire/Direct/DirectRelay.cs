@@ -165,7 +165,7 @@ internal sealed partial class DirectRelay(
             throw new IOException("the session has been terminated");
         }
 
-        if (answer.Length > AnswerRoom.SmallBytes)
+        if (answer.Length > LargeRoom.SmallBytes)
         {
             // The pipe would keep a buffer of this size.
             await toClient.WriteAsync(answer, cancel).ConfigureAwait(false);
@@ -192,7 +192,7 @@ internal sealed partial class DirectRelay(
         isInPiece = true;
         if ((await toClient.WriteAsync(piece.Bytes, life).ConfigureAwait(false)).IsCompleted)
         {
-            throw new ClientLostException();
+            throw new IOException("the client has closed the connection");
         }
 
         if (piece.EndsMessage)
@@ -204,7 +204,7 @@ internal sealed partial class DirectRelay(
 
     private void EndIfIdle()
     {
-        if (stepping.CurrentCount > 0 && turn.CurrentCount > 0 && home.Rest is not null && !Client.InBlock)
+        if (stepping.CurrentCount > 0 && turn.CurrentCount > 0 && home.Rest is not null && Client is { InBlock: false, IsPrompted: false })
         {
             WasIdleTooLong();
         }
@@ -254,6 +254,11 @@ internal sealed partial class DirectRelay(
             HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..] ? null
                 : home.Rest?.Profile is null ? HomeReason.Session
                 : HomeReason.Command;
+            if (Client.LeaveRound())
+            {
+                home.Messages.DropPrompt();
+            }
+
             long taken = buffer.Length;
             ReadOnlySequence<byte> given = buffer;
             if (traced is not null)

@@ -32,8 +32,14 @@ public readonly record struct DirectReply(byte[]? Answer)
     /// <summary>The <see cref="DirectText.Shape"/> of the statement of <see cref="DirectRequest.Describes"/>; else 0.</summary>
     public ulong Shape { get; init; }
 
-    /// <summary>That statement's ParameterDescription, and its RowDescription or NoData, in UTF-8; else empty.</summary>
+    /// <summary>
+    /// That statement's ParameterDescription, and its RowDescription or NoData, in UTF-8. Or the CopyInResponse of a reply that
+    /// <see cref="Prompts"/>. Else empty.
+    /// </summary>
     public byte[] Description { get => field ?? []; init; }
+
+    /// <summary>True when a COPY was taken back only because the request lacks its data.</summary>
+    public bool Prompts => Answer is null && Description.Length > 0;
 
     /// <summary>True when the answer has an ErrorResponse.</summary>
     public bool HasError { get; init; }

@@ -39,7 +39,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>It may commit writes. Otherwise the home repeats it after a lost answer.</summary>
     public bool MayCommit { get; init; }
 
-    /// <summary>The client's instance has a place for a large answer (<see cref="AnswerRoom"/>).</summary>
+    /// <summary>The client's instance has a place for a large answer (<see cref="LargeRoom"/>).</summary>
     public bool MayBeLarge { get; init; }
 
     /// <inheritdoc cref="RoundTerms.MayStream"/>

@@ -13,19 +13,16 @@ namespace Picodata.PgWire;
 internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnlyMemory<byte> Binding = default, bool IsParsed = false);
 
 /// <summary>
-/// A client's messages up to the next one that gets ReadyForQuery: a Query, or those of the extended protocol with their Sync.
+/// A client's messages up to the next ReadyForQuery: a Query with any COPY data, or those of the extended protocol with their Sync.
 /// If not all of these are there or can be direct, it is an open round, and ends with an earlier Execute or Flush.
 /// Its memory is the caller's.
 /// </summary>
 internal sealed class DirectRound
 {
-    /// <summary>A longer round goes to the home, because these bytes count in no session's memory.</summary>
-    private const int Longest = 64 * 1024;
+    public const int HeadBytes = 5;
 
     /// <summary>Of the prepared statements that it names. All these texts must fit into one request.</summary>
     private const int MostPreparedCharacters = 2 * DirectText.Longest;
-
-    private const int HeadBytes = 5;
 
     private readonly Func<string, StatementText?> find;
     private readonly bool mayName, mayNamePortals;
@@ -89,59 +86,28 @@ internal sealed class DirectRound
     /// </summary>
     /// <param name="find">Gives the client's prepared statements.</param>
     /// <param name="mayName">It gives all of them, so the round may prepare and close named ones.</param>
+    /// <param name="longest">The most bytes that it may have.</param>
     public static DirectRound? Read(
-        in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find, bool mayName)
+        in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find, bool mayName, int longest)
     {
-        if (buffer.IsEmpty || !MayHold(buffer.FirstSpan[0]))
+        if (buffer.IsEmpty || longest == 0 || !MayHold(buffer.FirstSpan[0]))
         {
             return null;
         }
 
-        ReadOnlySequence<byte> start = buffer.Slice(0, Math.Min(buffer.Length, Longest));
+        ReadOnlySequence<byte> start = buffer.Slice(0, Math.Min(buffer.Length, longest));
         ReadOnlyMemory<byte> all = start.IsSingleSegment ? start.First : start.ToArray();
         try
         {
             var round = new DirectRound(find, mayName, !session.MayHaveCursors, Profiles.EncodingOf(session.Profile));
-            return round.TryRead(all) ? round : round.openLength > 0 && !IsArriving(buffer, inBlock: false) ? round.OpenPart() : null;
+            return round.TryRead(all) ? round
+                : round.openLength > 0 && !RoundArrival.IsArriving(buffer, inBlock: false, longest) ? round.OpenPart()
+                : null;
         }
         catch (DbException)
         {
             return null; // The session will raise the error.
         }
-    }
-
-    /// <summary>
-    /// True when these bytes may be the beginning of a direct round, and end inside a message. The client is still sending then, so it
-    /// does not wait for an answer to the earlier messages.
-    /// </summary>
-    /// <param name="inBlock">They may also end between the messages before an Execute, as the pieces of a long batch can.</param>
-    public static bool IsArriving(in ReadOnlySequence<byte> buffer, bool inBlock)
-    {
-        var reader = new SequenceReader<byte>(buffer);
-        bool awaitsExecute = inBlock && !buffer.IsEmpty;
-        while (reader.TryRead(out byte type))
-        {
-            if (!MayHold(type))
-            {
-                return false;
-            }
-
-            if (!reader.TryReadBigEndian(out int length))
-            {
-                return reader.Consumed < Longest;
-            }
-
-            long body = (long)length - sizeof(int);
-            if (body < 0 || reader.Consumed + body > Longest || body > reader.Remaining || type is (byte)'Q' or (byte)'S' or (byte)'H')
-            {
-                return body > reader.Remaining && reader.Consumed + body <= Longest;
-            }
-
-            reader.Advance(body);
-            awaitsExecute &= type != (byte)'E';
-        }
-
-        return awaitsExecute;
     }
 
     /// <summary>True unless a round is a Query or ends with Sync. No Execute or Flush ends with the bytes of a Sync.</summary>
@@ -176,6 +142,20 @@ internal sealed class DirectRound
         return closes;
     }
 
+    /// <summary>The bytes of the CopyData messages at the beginning, with their CopyDone. It is 0 without that end.</summary>
+    private static int LengthOfCopyData(ReadOnlyMemory<byte> messages)
+    {
+        ReadOnlyMemory<byte> rest = messages;
+        byte? type;
+        do
+        {
+            type = Take(ref rest)?.Type;
+        }
+        while (type == 'd');
+
+        return type == 'c' ? messages.Length - rest.Length : 0;
+    }
+
     private string NameIn(ref MessageParser message) => Names.Get(message.CStringBytes(), encoding);
 
     private bool Exists(string name) => Closed?.Contains(name) != true && find(name) is not null;
@@ -191,6 +171,7 @@ internal sealed class DirectRound
             {
                 var query = new MessageParser(body.Span);
                 Steps.Add(new RoundStep("", new DirectText(encoding.Decode(query.CStringBytes()), null)));
+                Messages = all[..(Messages.Length + LengthOfCopyData(rest))];
                 return query.IsAtEnd;
             }
 
@@ -215,7 +196,7 @@ internal sealed class DirectRound
         {
             case ('H', _):
                 return body.IsEmpty;
-            case ('P', _):
+            case ('P', _) when body.Length <= LargeRoom.SmallBytes:
                 return TryParse(NameIn(ref message), new DirectText(encoding.Decode(message.CStringBytes()), message.ParameterOids()));
             case ('B', _):
                 return MayBeOwn(message.CStringBytes()) && TryBind(NameIn(ref message), body[^message.Rest().Length..]);

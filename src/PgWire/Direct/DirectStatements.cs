@@ -18,7 +18,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
     internal SqlCounters Counters => counters;
 
-    internal AnswerRoom LargeAnswers { get; } = new();
+    internal LargeRoom Room { get; } = new();
 
     internal RoundRouter Router { get; } = new(places, logger);
 

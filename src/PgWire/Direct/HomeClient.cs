@@ -43,6 +43,9 @@ internal sealed class HomeClient : IDisposable
     /// <inheritdoc cref="DirectClient.Status"/>
     public TransactionStatus Status => client.Status;
 
+    /// <inheritdoc cref="DirectClient.IsPrompted"/>
+    public bool IsPrompted => client.IsPrompted;
+
     /// <summary>False while no statement can be direct.</summary>
     public bool IsSpread => direct.Places.IsSpread;
 
@@ -75,6 +78,9 @@ internal sealed class HomeClient : IDisposable
     /// </summary>
     public ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body) =>
         hasTried || IsSpread ? TellBeforeAsync(type, body) : new(RunsNothing(type, body.Span));
+
+    /// <inheritdoc cref="DirectClient.LeaveRound"/>
+    public bool LeaveRound() => client.LeaveRound();
 
     /// <inheritdoc cref="DirectClient.NoteSent"/>
     public void NoteSent() => client.NoteSent();

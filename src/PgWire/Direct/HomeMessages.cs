@@ -25,6 +25,7 @@ internal sealed class HomeMessages(PipeWriter toClient)
     /// <summary>The present or last message is an ErrorResponse.</summary>
     private bool isError;
 
+    private volatile bool dropsPrompt;
     private int headBytes;
 
     /// <summary>Bytes of the body of the present message that are still to come.</summary>
@@ -43,6 +44,9 @@ internal sealed class HomeMessages(PipeWriter toClient)
 
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
     public bool MayEndWithError => !(isForClient && rest > 0) && !isError;
+
+    /// <summary>Call this before the session gets a COPY whose CopyInResponse the client has already.</summary>
+    public void DropPrompt() => dropsPrompt = true;
 
     /// <summary>Returns true when the bytes tell of a cancel.</summary>
     public bool Sort(ReadOnlySpan<byte> bytes)
@@ -77,7 +81,12 @@ internal sealed class HomeMessages(PipeWriter toClient)
         }
 
         rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
-        isForClient = head[0] != SessionNotes.Type;
+        isForClient = head[0] != SessionNotes.Type && !(dropsPrompt && head[0] == (byte)'G');
+        if ((char)head[0] is 'G' or 'Z')
+        {
+            dropsPrompt = false;
+        }
+
         isError = head[0] == (byte)'E';
         Rounds += head[0] == (byte)'Z' ? 1 : 0;
         if (isForClient)
@@ -93,7 +102,7 @@ internal sealed class HomeMessages(PipeWriter toClient)
         {
             toClient.Write(piece);
         }
-        else
+        else if (head[0] == SessionNotes.Type)
         {
             note.Write(piece);
             if (rest == 0)

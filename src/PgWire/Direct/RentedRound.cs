@@ -71,7 +71,7 @@ internal sealed class RentedRound : IDisposable
                 End = outcome.End,
                 Change = outcome.Change,
                 Shape = described.Shape,
-                Description = described.Messages,
+                Description = outcome.Refusal is null ? described.Messages : output.Prompt ?? [],
             };
         }
         finally
@@ -94,6 +94,11 @@ internal sealed class RentedRound : IDisposable
                 if (isParsing = type == (byte)'P')
                 {
                     session.RequireToldSettings();
+                }
+
+                if (type == (byte)'Q')
+                {
+                    (output.CopyMessages, rest) = (rest, default);
                 }
 
                 ValueTask handling = type is (byte)'S' or (byte)'H' ? default : messages.HandleAsync(type, body);

@@ -27,16 +27,22 @@ internal sealed class RoundOutput(FrameWriter writer, RentedSession session) : F
 
     private CancellationTokenRegistration cancelling;
 
+    /// <summary>The messages after the round's Query that COPY has not read yet.</summary>
+    public ReadOnlyMemory<byte> CopyMessages { private get; set; }
+
+    /// <summary>The CopyInResponse, when that is all that a round has answered before it has asked for data in vain; else null.</summary>
+    public byte[]? Prompt { get; private set; }
+
     public override int PendingBytes => Writer.Pending - flushed;
 
     public void Begin(DirectRequest request) => (mostBytes, flushed, receiver) =
-        ((request.MayBeLarge ? AnswerRoom.LargeBytes : AnswerRoom.SmallBytes) + TailBytes, 0, request.MayStream ? request.Receiver : null);
+        ((request.MayBeLarge ? LargeRoom.LargeBytes : LargeRoom.SmallBytes) + TailBytes, 0, request.MayStream ? request.Receiver : null);
 
     /// <summary>Forgets the answer, and frees the memory of a large one.</summary>
     public void End()
     {
         cancelling.Dispose();
-        (receiver, taken, cancelling) = (null, null, default);
+        (receiver, taken, cancelling, CopyMessages, Prompt) = (null, null, default, default, null);
         Writer.Drop();
         Writer.Trim();
     }
@@ -66,7 +72,21 @@ internal sealed class RoundOutput(FrameWriter writer, RentedSession session) : F
     /// <summary>The client's own session has to know what the client was told.</summary>
     public override void ParameterStatus(string name, string value) => throw session.Refuse(HomeReason.Command);
 
-    public override ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel) => throw session.Refuse(HomeReason.Command);
+    public override ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel)
+    {
+        for (ReadOnlyMemory<byte> rest = CopyMessages; DirectRound.Take(ref rest) is var (type, body);)
+        {
+            CopyMessages = rest;
+            if (type != 'd' || !body.IsEmpty)
+            {
+                return new(type == 'd' ? body : default);
+            }
+        }
+
+        byte[] answer = Writer.Written.ToArray();
+        Prompt = AnswerFrames.WithoutPrompt(answer) is [] ? answer : null;
+        throw session.Refuse(Prompt is null ? HomeReason.Command : HomeReason.TooLong);
+    }
 
     /// <param name="failed">For the first piece.</param>
     private async ValueTask StreamAsync(IAnswerReceiver client, BlockState? failed)

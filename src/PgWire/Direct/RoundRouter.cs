@@ -98,7 +98,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     private static DirectOwner? Choose(DirectOwner? first, DirectOwner? second, bool commits) =>
         commits ? DirectOwner.ToDecide(first, second) : DirectOwner.ToRead(first, second);
 
-    private static bool IsAlone(KeyFinder keys) => keys is { Found.Count: 1, HasCommands: false };
+    private static bool IsAlone(KeyFinder keys) => keys is { Found: [{ ReadsClient: false }], HasCommands: false };
 
     /// <summary>Such a round still runs at the holder of a lease, because rights and functions must be current.</summary>
     private static bool UsesOnlySession(KeyFinder keys) =>

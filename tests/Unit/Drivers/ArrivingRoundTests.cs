@@ -22,7 +22,7 @@ public sealed class ArrivingRoundTests
     [InlineData("d100", 1, false)]
     [InlineData("B40000 B40000", 30_000, false)]
     public void It_waits_inside_a_message_of_a_round_that_fits(string messages, int missing, bool waits) =>
-        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(Messages(messages)[..^missing]), inBlock: false));
+        Assert.Equal(waits, RoundArrival.IsArriving(new ReadOnlySequence<byte>(Messages(messages)[..^missing]), inBlock: false));
 
     [Theory]
     [InlineData("P10 B20", true, true)]
@@ -31,11 +31,40 @@ public sealed class ArrivingRoundTests
     [InlineData("P10 D2 H0", true, false)]
     [InlineData("P10 d2", true, false)]
     public void In_a_block_it_also_waits_for_the_first_Execute(string messages, bool inBlock, bool waits) =>
-        Assert.Equal(waits, DirectRound.IsArriving(new ReadOnlySequence<byte>(Messages(messages)), inBlock));
+        Assert.Equal(waits, RoundArrival.IsArriving(new ReadOnlySequence<byte>(Messages(messages)), inBlock));
+
+    [Theory]
+    [InlineData("P10 B900000", 1, false, true)]
+    [InlineData("P10 B900000 E5 S0", 1, false, true)]
+    [InlineData("P10 B1100000", 500_000, false, false)]
+    [InlineData("Q900000", 1, false, false)]
+    [InlineData("P900000 B10", 20, false, false)]
+    [InlineData("Q10 d900000", 0, true, true)]
+    [InlineData("Q10 d900000 d10", 12, true, true)]
+    [InlineData("Q10 d900000 c0", 0, true, false)]
+    [InlineData("Q10 d900000 f3", 0, true, false)]
+    [InlineData("Q10 d900000 d900000", 899_000, true, false)]
+    public void It_waits_for_long_values_and_COPY_data_only_with_a_place(string messages, int missing, bool isPrompted, bool waits)
+    {
+        var room = new LargeRoom();
+        var buffer = new ReadOnlySequence<byte>(Messages(messages)[..^missing]);
+        RoundArrival New() => new(room, new StoppedTime()) { PromptedAt = isPrompted ? 0 : null };
+        RoundArrival first = New();
+
+        Assert.Equal(waits, first.AwaitsRest(buffer, inBlock: false));
+        first.End();
+        Assert.Equal(32, Enumerable.Range(0, 40).Count(_ => room.TryTake()));
+        Assert.False(New().AwaitsRest(buffer, inBlock: false));
+    }
 
     private static byte[] Messages(string messages) =>
         [.. messages.Split(' ').SelectMany(message => Message(message[0], int.Parse(message[1..])))];
 
     private static byte[] Message(char type, int length) =>
         [(byte)type, .. BitConverter.GetBytes(length + 4).Reverse(), .. new byte[length]];
+
+    private sealed class StoppedTime : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
 }

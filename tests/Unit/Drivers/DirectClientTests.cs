@@ -205,6 +205,30 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.True(client.IsDue);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("cancel", false)]
+    [InlineData("pause", false)]
+    public async Task A_prompted_COPY_waits_for_its_data_unless_it_is_cancelled_or_slow(string meanwhile, bool waits)
+    {
+        const string copy = "copy t from stdin";
+        owners.Replies.Enqueue(DirectReply.Left(HomeReason.TooLong) with { Description = Message('G', "") });
+        Assert.Null(await RunAsync(copy));
+        var part = new ReadOnlySequence<byte>([.. Message('Q', copy), .. Message('d', "1")]);
+
+        owners.Clock.Advance(TimeSpan.FromSeconds(meanwhile == "pause" ? 1 : 0));
+        if (meanwhile == "cancel")
+        {
+            client.Stop(forGood: false);
+        }
+
+        Assert.Null(client.Read(part, Session, _ => null));
+        Assert.Equal(waits, client.AwaitsRest(part));
+        var whole = new ReadOnlySequence<byte>([.. part.ToArray(), .. Message('c', "")]);
+        Assert.Equal(meanwhile == "cancel" ? null : (int)whole.Length, client.Read(whole, Session, _ => null)?.Messages.Length);
+        Assert.Equal((true, false), (client.LeaveRound(), client.LeaveRound()));
+    }
+
     private static byte[] Message(char type, string text) => new Frames().Message(type, Encoding.ASCII.GetBytes(text + '\0')).ToArray();
 
     /// <summary>A block begins at replicaset a. Its second round also writes at b, and commits.</summary>

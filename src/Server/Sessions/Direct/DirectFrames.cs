@@ -36,7 +36,7 @@ internal enum DirectFrame : byte
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 7];
+    public static readonly byte[] Opening = [0x91, 8];
 
     /// <summary>Far more than a request or a reply may have.</summary>
     private const int MostBytes = 4 << 20;

@@ -13,7 +13,12 @@ internal static class DirectReplies
         var reader = new MsgPackReader(bytes);
         DrawnValue[] drawn = DirectValues.ReadDrawn(ref reader);
         return reader.TryReadInt64(out long reason)
-            ? DirectReply.Left((HomeReason)reason) with { Drawn = drawn, Owner = reader.AtEnd ? null : reader.ReadString() }
+            ? DirectReply.Left((HomeReason)reason) with
+            {
+                Drawn = drawn,
+                Description = reader.ReadBinary().ToArray(),
+                Owner = reader.AtEnd ? null : reader.ReadString(),
+            }
             : new DirectReply(reader.ReadBinary().ToArray())
             {
                 Drawn = drawn,
@@ -28,7 +33,7 @@ internal static class DirectReplies
             };
     }
 
-    /// <summary>Appends the drawn values, and then the answer with its fields, or the reason with any other owner.</summary>
+    /// <summary>Appends the drawn values, and then the answer with its fields, or the reason with any prompt and other owner.</summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
         writer.WriteDrawn(reply.Drawn);
@@ -51,6 +56,7 @@ internal static class DirectReplies
         }
 
         writer.WriteInt64((long)reply.Reason);
+        writer.WriteBinary(reply.Description);
         if (reply.Owner is { } owner)
         {
             writer.WriteString(owner);

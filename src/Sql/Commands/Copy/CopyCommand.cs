@@ -13,8 +13,11 @@ internal sealed class CopyCommand(
     ICommandTransaction transaction, SessionSettings settings, EvaluationContext evaluation, PendingNotices notices,
     IStatementRights rights, IStatementPlans plans, IStatementRunner runner, IWriteChecks checks)
 {
-    /// <summary>The statement whose rows a COPY TO sends.</summary>
-    public static Statement SourceOf(CopyStatement copy, CatalogSnapshot catalog) => copy.Query ?? QueryOfTable(copy, catalog);
+    /// <summary>The statement whose rows a COPY TO sends, or the one that a COPY FROM runs for each row.</summary>
+    public static PlannedStatement StatementOf(CopyStatement copy, CatalogSnapshot catalog) =>
+        copy.IsFrom && CopyTarget(copy, catalog) is var table
+            ? InsertOf(copy, table, CopyColumns(copy, table))
+            : new(copy.Query ?? QueryOfTable(copy, catalog), [], null);
 
     public async ValueTask<string> RunAsync(CopyStatement copy, ICommandOutput output)
     {
@@ -40,8 +43,7 @@ internal sealed class CopyCommand(
 
     private async ValueTask<string> CopyOutAsync(CopyStatement copy, CopySettings form, ICommandOutput output)
     {
-        Statement source = SourceOf(copy, transaction.Catalog.Catalog);
-        using IOpenStatement open = await runner.OpenAsync(new PlannedStatement(source, [], null), []);
+        using IOpenStatement open = await runner.OpenAsync(StatementOf(copy, transaction.Catalog.Catalog), []);
         IReadOnlyList<ResultColumn> columns = open.Plan.Columns
             ?? throw new DbException(SqlStates.FeatureNotSupported, "COPY query must have a RETURNING clause", position: copy.Position);
         bool isBinary = form.Options.Form == CopyForm.Binary;
@@ -125,19 +127,10 @@ internal sealed class CopyCommand(
     private async ValueTask<string> CopyInAsync(CopyStatement copy, CopySettings form, ICommandOutput output)
     {
         StackGuard.Check();
-
-        // Nobody keeps the client's data, so a rented session could not leave it to the home later.
-        evaluation.RequireHome();
-        TableDef table = CopyTarget(copy);
+        TableDef table = CopyTarget(copy, transaction.Catalog.Catalog);
         int[] ordinals = CopyColumns(copy, table);
-        var insert = new InsertStatement(copy.Table!, null, [.. ordinals.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))],
-            new Query(null, new ValuesBody([[.. ordinals.Select((_, i) => new ParameterExpr(i + 1))]]), [], null, null, []))
-        {
-            ParameterCount = ordinals.Length,
-            OverridingSystem = true,
-        };
-        SqlType[] types = [.. ordinals.Select(ordinal => NarrowIntegers.Wide(table.Columns[ordinal].Type))];
-        CachedPlan plan = plans.MakePlan(insert, types, transaction.Catalog);
+        PlannedStatement insert = InsertOf(copy, table, ordinals);
+        CachedPlan plan = plans.MakePlan(insert.Statement, insert.Declared, transaction.Catalog);
         rights.Check(plan);
         if (!await runner.TryLockForBatchesAsync(plan).ConfigureAwait(false))
         {
@@ -163,13 +156,19 @@ internal sealed class CopyCommand(
         return tag;
     }
 
-    private TableDef CopyTarget(CopyStatement copy)
-    {
-        CatalogSnapshot catalog = transaction.Catalog.Catalog;
-        return catalog.Reached(catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position)) as TableDef
+    private static PlannedStatement InsertOf(CopyStatement copy, TableDef table, int[] ordinals) => new(
+        new InsertStatement(copy.Table!, null, [.. ordinals.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))],
+            new Query(null, new ValuesBody([[.. ordinals.Select((_, i) => new ParameterExpr(i + 1))]]), [], null, null, []))
+        {
+            ParameterCount = ordinals.Length,
+            OverridingSystem = true,
+        },
+        [.. ordinals.Select(ordinal => NarrowIntegers.Wide(table.Columns[ordinal].Type))], null);
+
+    private static TableDef CopyTarget(CopyStatement copy, CatalogSnapshot catalog) =>
+        catalog.Reached(catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position)) as TableDef
             ?? throw new DbException(
                 SqlStates.WrongObjectType, $"cannot copy to \"{copy.Table.Name}\": it is not a table", position: copy.Table.Position);
-    }
 
     private static int[] CopyColumns(CopyStatement copy, TableDef table)
     {

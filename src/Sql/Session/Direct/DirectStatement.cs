@@ -48,8 +48,11 @@ public sealed class DirectStatement : IPreparedStatement
     /// <inheritdoc cref="KeyedPlan.Draws"/>
     public bool Draws => Plan.Keyed!.Draws;
 
-    /// <summary>True when a sequence gives a part of its key.</summary>
-    public bool DrawsKey => Plan.Keyed!.SequenceOid != 0;
+    /// <summary>True for the plan of a COPY FROM. Its parameters are NULL, because it runs for many rows.</summary>
+    public bool ReadsClient { get; internal set; }
+
+    /// <summary>True when a sequence gives a part of its one key.</summary>
+    public bool DrawsKey => Plan.Keyed!.SequenceOid != 0 && !ReadsClient;
 
     /// <inheritdoc cref="CachedPlan.IsOfMoment"/>
     public bool IsOfMoment => Plan.IsOfMoment;

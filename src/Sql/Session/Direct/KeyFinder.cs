@@ -199,22 +199,26 @@ public sealed class KeyFinder
                 return HomeReason.Command;
             }
 
-            Statement? copied = statement is CopyStatement { IsFrom: false } copy
-                ? CopyCommand.SourceOf(copy, core.Transaction.Catalog.Catalog)
-                : null;
-            if (!StatementKinds.IsData(copied ?? statement))
+            PlannedStatement? copied =
+                statement is CopyStatement copy ? CopyCommand.StatementOf(copy, core.Transaction.Catalog.Catalog) : null;
+            if (!StatementKinds.IsData(copied?.Statement ?? statement))
             {
                 AddCommand(statement);
                 continue;
             }
 
-            PlannedStatement planned = copied is not null
-                ? new(copied, [], null)
-                : new(statement, plans.Declared(text.ParameterOids ?? [], statement), script.Count == 1 ? key : null);
-            Datum[]? parameters = text.ParameterOids is null || copied is not null ? [] : null;
+            PlannedStatement planned = copied
+                ?? new(statement, plans.Declared(text.ParameterOids ?? [], statement), script.Count == 1 ? key : null);
+            Datum[]? parameters = text.ParameterOids is null || copied is not null ? new Datum[copied?.Declared.Length ?? 0] : null;
             if (Add((await PlanAsync(planned).ConfigureAwait(false))!, parameters) is { } reason)
             {
                 return reason;
+            }
+
+            // Only a Query brings the data of a COPY along.
+            if ((Found[^1].ReadsClient = statement is CopyStatement { IsFrom: true }) && text.ParameterOids is not null)
+            {
+                return HomeReason.Command;
             }
         }
 

@@ -57,8 +57,7 @@ internal sealed class SpreadStatements(
     /// Begins the open statement on the other replicasets that it concerns. If the result is not null, nothing was done: the caller waits
     /// for it and runs the statement again.
     /// </summary>
-    /// <param name="runsOnce">False for COPY, which runs its plan for each row.</param>
-    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, CachedPlan plan, Datum[] parameters, bool runsOnce = false)
+    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, CachedPlan plan, Datum[] parameters)
     {
         context.Spread = null;
         context.Fragments = engine.Fragments;
@@ -69,7 +68,7 @@ internal sealed class SpreadStatements(
         }
 
         context.Motion = limits.Of(plan, parameters).Motion;
-        return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
+        return context is { Motion.IsWished: false, Statistics: null } && IsHere(plan, parameters)
             ? default
             : BeginSpreadAsync(context, spread, AccessesOf(plan, parameters), SufficesFor(plan));
     }

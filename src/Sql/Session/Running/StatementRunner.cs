@@ -252,6 +252,7 @@ internal sealed class StatementRunner(
     {
         Transaction current = BeginStatement();
         await spread.FixMomentAsync().ConfigureAwait(false);
+        direct?.Admit(plan, isNested: false);
         Task? change = locks.LockTables(current, plan);
         transaction.EndStatement();
         if (change is not null)
@@ -363,7 +364,7 @@ internal sealed class StatementRunner(
             }
 
             if (spread.Access is not null
-                && await spread.BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
+                && await spread.BeginSpreadAsync(context, plan, parameters).ConfigureAwait(false) is { } moved)
             {
                 await work.WaitLockAsync(moved).ConfigureAwait(false);
                 continue;
@@ -461,11 +462,13 @@ internal sealed class StatementRunner(
     {
         Transaction current = BeginStatement();
         var context = new ExecutionContext(current, evaluation, frame.Memory) { Virtual = VirtualContext(plan.Catalog, current) };
-        if (engine.Options.Shards is not null)
+        if (spread.Access is not null)
         {
+            // The rows may have any keys. Without one, only a placed table counts as being here.
+            Datum[] unknown = new Datum[plan.ParameterTypes.Count];
             await spread.FixMomentAsync().ConfigureAwait(false);
             while ((locks.LockRelations(current, plan)
-                ?? await spread.BeginSpreadAsync(context, plan, []).ConfigureAwait(false)) is { } wait)
+                ?? await spread.BeginSpreadAsync(context, plan, unknown).ConfigureAwait(false)) is { } wait)
             {
                 transaction.RollbackStatement();
                 await work.WaitLockAsync(wait).ConfigureAwait(false);
@@ -473,6 +476,8 @@ internal sealed class StatementRunner(
             }
         }
 
+        // A draw may wait for the home.
+        transaction.WaitsForOwners |= direct is not null && plan.Keyed is { Draws: true } or { SequenceOid: not 0 };
         PrepareCalls(plan, context);
         return context;
     }

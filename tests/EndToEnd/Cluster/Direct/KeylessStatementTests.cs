@@ -38,6 +38,33 @@ public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drai
     }
 
     [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_binary_COPY_commits_at_all_owners(string instance)
+    {
+        await using NpgsqlConnection client = await Cluster[instance].OpenAsync();
+
+        await Cluster.UntilAsync("it is direct", async () =>
+        {
+            await using (NpgsqlBinaryImporter rows = await client.BeginBinaryImportAsync("COPY item (id, buyer) FROM STDIN BINARY"))
+            {
+                for (long id = 1001; id <= 4000; id++)
+                {
+                    await rows.WriteRowAsync(default, id, 500 + (id % 500));
+                }
+
+                Assert.Equal(3000UL, await rows.CompleteAsync());
+            }
+
+            bool wasDirect = await WasDirectAsync(client);
+            Assert.Equal(
+                "3000 500", await RunAsync(client, "WITH gone AS (DELETE FROM item WHERE id > 1000 RETURNING buyer) "
+                    + "SELECT count(*) || ' ' || count(DISTINCT buyer) FROM gone"));
+            return wasDirect;
+        });
+    }
+
+    [Theory]
     [InlineData("SELECT word FROM words ORDER BY word LIMIT 9")]
     [InlineData("SELECT word FROM words WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8) ORDER BY word DESC")]
     [InlineData("SELECT word FROM words WHERE kind = 1 ORDER BY word")]

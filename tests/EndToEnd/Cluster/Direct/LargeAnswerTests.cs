@@ -46,17 +46,21 @@ public sealed class LargeAnswerTests(DirectCluster cluster)
     }
 
     [Theory]
-    [InlineData("i1")]
-    [InlineData("i3")]
-    public async Task A_request_that_arrives_in_pieces_is_direct(string instance)
+    [InlineData("i1", 11_000)]
+    [InlineData("i3", 11_000)]
+    [InlineData("i1", 140_000)]
+    [InlineData("i3", 140_000)]
+    public async Task A_request_that_arrives_in_pieces_is_direct(string instance, int numbers)
     {
-        string t = await cluster.TableAsync(", doc text"), doc = string.Join(' ', Enumerable.Range(0, 11_000));
+        string t = await cluster.TableAsync(", doc text"), doc = string.Join(' ', Enumerable.Range(0, numbers));
         await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
         await using var write = new NpgsqlCommand($"UPDATE {t} SET doc = $1 WHERE id = {cluster.Keys[0]}", client);
         write.Parameters.AddWithValue(doc);
+        int direct = 0;
 
-        await cluster.Processes.UntilAsync("the write is direct", async () =>
-            await write.ExecuteNonQueryAsync() == 1 && await cluster.AtHomeAsync(WasDirect(client)) is true);
+        // There are fewer places for large requests, so each must be given back.
+        await cluster.Processes.UntilAsync("40 writes were direct", async () =>
+            (direct += await write.ExecuteNonQueryAsync() == 1 && await cluster.AtHomeAsync(WasDirect(client)) is true ? 1 : 0) >= 40);
 
         Assert.Equal(doc, await cluster.AtHomeAsync($"SELECT max(doc) FROM {t}"));
     }

@@ -1,10 +1,10 @@
 namespace Picodata.PgWire;
 
 /// <summary>
-/// Limits the direct answers that one instance keeps for its clients (docs/internals/direct.md). They count in no session's memory. Every
-/// client may have a small one. A large one needs one of a few places, until the client has read it. Thread-safe.
+/// Limits the direct rounds and answers that one instance keeps for its clients (docs/internals/direct.md). They count in no session's
+/// memory. Every client may have small ones. Large ones need one of a few places, until the client has read the answer. Thread-safe.
 /// </summary>
-internal sealed class AnswerRoom
+internal sealed class LargeRoom
 {
     public const int SmallBytes = 64 * 1024, LargeBytes = 1 << 20;
 

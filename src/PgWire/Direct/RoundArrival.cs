@@ -1,0 +1,122 @@
+using System.Buffers;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// Decides how many of a client's bytes its next round may take, and whether to wait for more (docs/internals/direct.md).
+/// A round with a long Bind message or with much COPY data needs a place in the <see cref="LargeRoom"/>. Used by one thread at a time.
+/// </summary>
+internal sealed class RoundArrival(LargeRoom room, TimeProvider time)
+{
+    /// <summary>Room for the messages after a Bind.</summary>
+    private const int TailBytes = 256;
+
+    /// <summary>A slower COPY goes to the session, which reports its errors and its progress as the data comes.</summary>
+    private static readonly TimeSpan LongestCopy = TimeSpan.FromSeconds(1);
+
+    /// <summary>The bytes of the whole messages that a prompted COPY is known to have.</summary>
+    private long copied;
+
+    /// <summary>When a COPY began whose client has got the CopyInResponse; null for none. It is a timestamp.</summary>
+    public long? PromptedAt { get; set; }
+
+    /// <summary>True while the client has a place. That serves its round and the answer.</summary>
+    public bool HasRoom { get; private set; }
+
+    /// <summary>
+    /// True when these bytes may be the beginning of a direct round, and end inside a message. The client is still sending then, so it
+    /// does not wait for an answer to the earlier messages.
+    /// </summary>
+    /// <param name="inBlock">They may also end between the messages before an Execute, as the pieces of a long batch can.</param>
+    public static bool IsArriving(in ReadOnlySequence<byte> buffer, bool inBlock, int longest = LargeRoom.SmallBytes)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        bool awaitsExecute = inBlock && !buffer.IsEmpty;
+        while (reader.TryRead(out byte type))
+        {
+            if (!DirectRound.MayHold(type))
+            {
+                return false;
+            }
+
+            if (!reader.TryReadBigEndian(out int length))
+            {
+                return reader.Consumed < longest;
+            }
+
+            long body = (long)length - sizeof(int);
+            if (body < 0 || reader.Consumed + body > longest || body > reader.Remaining || type is (byte)'Q' or (byte)'S' or (byte)'H')
+            {
+                return body > reader.Remaining && reader.Consumed + body <= longest;
+            }
+
+            reader.Advance(body);
+            awaitsExecute &= type != (byte)'E';
+        }
+
+        return awaitsExecute;
+    }
+
+    public bool TryTakeRoom() => HasRoom = HasRoom || room.TryTake();
+
+    /// <summary>The most bytes of the round at the beginning of a buffer. It is 0 when a prompted COPY cannot run as a round now.</summary>
+    public int LimitOf(in ReadOnlySequence<byte> buffer) =>
+        PromptedAt is null && buffer.Length <= LargeRoom.SmallBytes ? LargeRoom.SmallBytes
+        : LeadOf(buffer) is (long bytes, IsWhole: true) && LimitFor(bytes) is { } limit ? limit
+        : PromptedAt is null ? LargeRoom.SmallBytes
+        : 0;
+
+    /// <summary>True when these bytes hold no round yet, and the client is about to send the rest.</summary>
+    public bool AwaitsRest(in ReadOnlySequence<byte> buffer, bool inBlock) => PromptedAt is { } began
+        ? time.GetElapsedTime(began) < LongestCopy && LeadOf(buffer) is (long bytes, IsWhole: false) && LimitFor(bytes) is not null
+        : IsArriving(buffer, inBlock, (LeadOf(buffer) is { } lead ? LimitFor(lead.Bytes) : null) ?? LargeRoom.SmallBytes);
+
+    /// <summary>Call this when a round was answered or left to the session. Returns true when it was a prompted COPY.</summary>
+    public bool End()
+    {
+        if (HasRoom)
+        {
+            room.GiveBack();
+        }
+
+        bool wasPrompted = PromptedAt is not null;
+        (HasRoom, PromptedAt, copied) = (false, null, 0);
+        return wasPrompted;
+    }
+
+    /// <summary>Null when a round of so many bytes cannot be direct.</summary>
+    private int? LimitFor(long bytes) => bytes <= LargeRoom.SmallBytes ? LargeRoom.SmallBytes
+        : bytes <= LargeRoom.LargeBytes && TryTakeRoom() ? LargeRoom.LargeBytes
+        : null;
+
+    /// <summary>
+    /// The bytes that a round needs at least: those up to its first Bind, or to the end of its COPY data, and whether they have arrived.
+    /// Null when another message comes first.
+    /// </summary>
+    private (long Bytes, bool IsWhole)? LeadOf(in ReadOnlySequence<byte> buffer)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        bool isQuery = reader.IsNext((byte)'Q');
+        reader.Advance(copied);
+        while (reader.TryRead(out byte type) && reader.TryReadBigEndian(out int length))
+        {
+            (long start, long end) = (reader.Consumed - DirectRound.HeadBytes, reader.Consumed + length - sizeof(int));
+            bool isData = isQuery && (char)type is 'd' or 'c', isLast = isQuery ? type == 'c' : type == 'B';
+            bool isPreamble = (isQuery ? start == 0 : (char)type is 'P' or 'D' or 'C') && end <= LargeRoom.SmallBytes;
+            if (length < sizeof(int) || !(isData || isLast || isPreamble))
+            {
+                return null;
+            }
+
+            if (isLast || end > buffer.Length)
+            {
+                return (end + (isQuery ? 0 : TailBytes), end <= buffer.Length);
+            }
+
+            reader.Advance(end - reader.Consumed);
+            copied = PromptedAt is null ? 0 : end;
+        }
+
+        return (buffer.Length, false);
+    }
+}
