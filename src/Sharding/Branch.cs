@@ -197,12 +197,15 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         var rows = new MsgPackWriter();
         bool asFound = mode != RowLockMode.KeyShare;
+        bool locksKeys = mode == RowLockMode.Update && locks is not null && LockBatch.HasOtherUniqueKeys(transaction, spaceId);
         for (int row = 0; !primaryKeys.IsEmpty; row++)
         {
             ReadOnlyMemory<byte> key = primaryKeys[..LengthOfFirst(primaryKeys.Span)];
             primaryKeys = primaryKeys[key.Length..];
             locks?.BeginRow(row);
             BranchAnswer answer = await AnswerAsync(() => Lock(spaceId, key.Span, asFound, mode)).ConfigureAwait(false);
+            if (answer.Outcome == WriteOutcome.Done && locksKeys)
+                answer = await AnswerAsync(() => transaction.LockKeys(spaceId, default, given.WrittenSpan)).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
                 return answer with { Row = row };
             rows.WriteRaw(asFound ? answer.Tuple.Span : default);

@@ -171,7 +171,10 @@ public interface IBranch : IAsyncDisposable
 
     /// <summary>As <see cref="LockAsync"/>, as found, for many rows. Stops at the first that is not Done, and gives its answer; else the newest versions, one after the other.</summary>
     /// <param name="primaryKeys">One after the other.</param>
-    /// <param name="mode">KeyShare stands for <see cref="Transaction.ShareKey"/>: no row is compared or returned.</param>
+    /// <param name="mode">
+    /// KeyShare stands for <see cref="Transaction.ShareKey"/>: no row is compared or returned. Update is for rows that will be deleted:
+    /// a branch with a ticket locks their unique keys too.
+    /// </param>
     ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode);
 
     /// <summary>Before the first lock, or after an adoption: the branch's row locks are the transaction's only ones.</summary>

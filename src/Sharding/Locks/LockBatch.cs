@@ -12,14 +12,24 @@ internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<Re
     /// <summary>The fields of all unique keys, in ascending order.</summary>
     private int[]? keyFields;
 
+    /// <summary>An owner without a ticket has locked rows, but not their unique keys.</summary>
+    private bool lacksKeys;
+
     /// <summary>The newest versions of found rows.</summary>
     public ReadOnlyMemory<byte>[] Tuples { get; } = new ReadOnlyMemory<byte>[keys.Count];
 
     /// <summary>An owner that refuses one row returns none.</summary>
     protected override bool RepeatsRows => true;
 
+    public static bool HasOtherUniqueKeys(Transaction transaction, uint spaceId) =>
+        transaction.Schema.Space(spaceId)?.Indexes.Any(index => index.IsUnique && index.Id != 0) == true;
+
+    /// <summary>As <see cref="Covers"/>, for a delete.</summary>
+    public bool CoversDelete(ReadOnlySpan<byte> key) =>
+        !(lacksKeys && HasOtherUniqueKeys(home, SpaceId)) && Covers(key, RowLockMode.Update);
+
     /// <summary>True when the batch has locked a row in this mode or a stronger one. Ask once for each row, in their order.</summary>
-    public bool Covers(ReadOnlySpan<byte> key, RowLockMode mode)
+    private bool Covers(ReadOnlySpan<byte> key, RowLockMode mode)
     {
         for (int i = nextChanged; i < Done && mode <= locking.Mode; i++)
         {
@@ -69,10 +79,13 @@ internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<Re
     }
 
     /// <remarks>Without a ticket, shared locks are held at the home alone.</remarks>
-    protected override Task<BranchAnswer> SendAsync(Place place, ReadOnlyMemory<byte> page, List<int> numbers) =>
-        place.Ticket == 0 && locking == RowLocking.ForKey
+    protected override Task<BranchAnswer> SendAsync(Place place, ReadOnlyMemory<byte> page, List<int> numbers)
+    {
+        lacksKeys |= place.Ticket == 0;
+        return place.Ticket == 0 && locking == RowLocking.ForKey
             ? Task.FromResult(default(BranchAnswer))
             : place.AnswerAsync(branch => branch.LockAllAsync(SpaceId, page, locking.Mode));
+    }
 
     protected override void Take(Place place, BranchAnswer answer, List<int> numbers)
     {

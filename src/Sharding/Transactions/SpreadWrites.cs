@@ -124,7 +124,7 @@ internal sealed class SpreadWrites(
         RowLockMode mode = !tuple.IsEmpty && KeepsKey(table, key, tuple) ? RowLockMode.NoKeyUpdate : RowLockMode.Update;
         WriteResult result = AtHome.LockRow(key, mode);
         ReadOnlySpan<byte> old = default;
-        if (result.Outcome == WriteOutcome.Done && HasOtherUniqueKeys(table))
+        if (result.Outcome == WriteOutcome.Done && LockBatch.HasOtherUniqueKeys(local, table.SpaceId))
         {
             result = locks.LockAt(owner, table, key.ToArray(), new RowLocking(mode, AsFound: false), waits: true, out old);
         }
@@ -167,9 +167,5 @@ internal sealed class SpreadWrites(
     /// <summary>True when the row is locked, and the write needs no other lock. So only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
         write != BranchWrite.Insert && Statement.Locked is { } locked && locked.SpaceId == table.SpaceId
-        && (write == BranchWrite.Update ? locked.CoversUpdate(key, tuple)
-            : !HasOtherUniqueKeys(table) && locked.Covers(key, RowLockMode.Update));
-
-    private bool HasOtherUniqueKeys(SpreadTable table) =>
-        local.Schema.Space(table.SpaceId)!.Indexes.Any(index => index.IsUnique && index.Id != 0);
+        && (write == BranchWrite.Update ? locked.CoversUpdate(key, tuple) : locked.CoversDelete(key));
 }
