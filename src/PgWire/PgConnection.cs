@@ -49,6 +49,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     /// <summary>Key that a cancel request must show.</summary>
     public byte[] CancelSecret { get; private set; } = [];
 
+    /// <summary>Null for a connection that comes by a stream, which may not survive an interrupted read.</summary>
+    private Action? Waker => _aborted is null ? Interrupt : null;
+
     /// <summary>Serves the connection to its end.</summary>
     public async Task RunAsync()
     {
@@ -241,7 +244,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         await _writer.FlushAsync().ConfigureAwait(false);
 
         // An instance that gets notes has tried the direct way itself.
-        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct, _writer);
+        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct, _writer, Waker);
         var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
         {
             Direct = own,
@@ -286,6 +289,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct, traced, spans)
         {
             Startup = opened.Packet,
+            Interrupt = Waker,
             WasIdleTooLong = () => Terminate(IdleTooLong()),
             Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
         };

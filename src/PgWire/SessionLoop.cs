@@ -177,7 +177,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             do
             {
                 await wait.NextAsync().ConfigureAwait(false);
-                if (wait.TakeWake() && direct.IsDue)
+                if (wait.TakeWake() && direct.IsDue && !direct.TryExpireCopy())
                 {
                     await direct.TellAsync(HomeReason.Idle).ConfigureAwait(false);
                     (_isAtRest, clock) = (false, connection.StartIdleClock(session));

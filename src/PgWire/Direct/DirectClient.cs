@@ -34,10 +34,11 @@ internal sealed class DirectClient : IDisposable
 
     /// <param name="spans">Null where traces are off.</param>
     /// <param name="send">Writes a part of an answer to the client, and throws when that has gone.</param>
-    public DirectClient(DirectStatements direct, DirectSpans? spans, Func<AnswerPiece, ValueTask> send)
+    /// <param name="wake">As for <see cref="RoundArrival"/>.</param>
+    public DirectClient(DirectStatements direct, DirectSpans? spans, Func<AnswerPiece, ValueTask> send, Action? wake)
     {
         (this.direct, this.spans, activity, stream) = (direct, spans, direct.NewActivity(), new StreamedAnswer(send));
-        (this.send, arrival, rounds) = (send, new RoundArrival(direct.Room, Time), new RoundStopper(direct, stream));
+        (this.send, arrival, rounds) = (send, new RoundArrival(direct.Room, Time, wake), new RoundStopper(direct, stream));
         watcher = new BlockWatcher(direct, rounds);
     }
 
@@ -74,9 +75,6 @@ internal sealed class DirectClient : IDisposable
     /// <summary>Any Query fails in a failed block, and closes the unnamed portal.</summary>
     private bool QueryChangesBlock => Block?.State is { } open && (open.IsFailed || open.Portals.Any(portal => portal.Name.Length == 0));
 
-    /// <summary>The session decides whether the cancel applies to the COPY.</summary>
-    private bool IsCopyCancelled => IsPrompted && stream.Cancelled.IsCancellationRequested;
-
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>The round at the beginning of the client's bytes. Null when the session has to get these.</summary>
@@ -84,14 +82,27 @@ internal sealed class DirectClient : IDisposable
     public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
         bool mayName = session.Settings is not null && Untold.HasRoom;
-        int longest = IsCopyCancelled ? 0 : arrival.LimitOf(buffer);
-        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName, longest);
+        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName, arrival.LimitOf(buffer));
         bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
         return fixesTypes && Profiles.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
     }
 
     /// <inheritdoc cref="RoundArrival.AwaitsRest"/>
-    public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => !IsCopyCancelled && arrival.AwaitsRest(buffer, InBlock);
+    public bool AwaitsRest(in ReadOnlySequence<byte> buffer) => arrival.AwaitsRest(buffer, InBlock);
+
+    /// <summary>
+    /// Call this before a block is handed over between rounds. After true, it has to go along with the prompted COPY instead, whose wait
+    /// ends now. The session would otherwise be idle, and drop a cancel.
+    /// </summary>
+    public bool TryExpireCopy()
+    {
+        if (IsPrompted)
+        {
+            arrival.Expire();
+        }
+
+        return IsPrompted;
+    }
 
     /// <summary>Call this when the session gets the client's bytes. After true, the client must not get its CopyInResponse again.</summary>
     public bool LeaveRound() => arrival.End();
@@ -114,6 +125,12 @@ internal sealed class DirectClient : IDisposable
         long began = arrival.PromptedAt ?? Time.GetTimestamp();
         string text = round.Steps is [.., var last] ? last.Text.Sql : activity.Shown?.Query ?? "";
         rounds.Begin();
+        if (IsPrompted && arrival.IsExpired)
+        {
+            // A cancel has come since the round was read.
+            rounds.Stop(HomeReason.Error);
+        }
+
         long ticket = activity.Begin(session.Key, text);
         Activity? span = spans?.Begin(round, session.ProcessId);
         if (span is not null)
@@ -123,7 +140,7 @@ internal sealed class DirectClient : IDisposable
 
         DirectReply reply = await SendAsync(round, session, ticket).ConfigureAwait(false);
         reply = rounds.End() is { } stop ? reply with { Reason = stop } : reply;
-        reply = reply.Prompts || IsPrompted ? await PromptOnceAsync(session, reply, began).ConfigureAwait(false) : reply;
+        reply = reply.Prompts || IsPrompted ? await PromptOnceAsync(reply, began).ConfigureAwait(false) : reply;
         reply = reply.Answer is null && stream.HasBegun ? stream.CutOff() : reply;
         if (reply.End == BlockEnd.Commit)
         {
@@ -170,6 +187,7 @@ internal sealed class DirectClient : IDisposable
     /// <param name="forGood">No later round is tried.</param>
     public void Stop(bool forGood)
     {
+        arrival.Expire();
         rounds.Stop(HomeReason.Error, forGood);
         stream.Cancel();
     }
@@ -301,17 +319,11 @@ internal sealed class DirectClient : IDisposable
     }
 
     /// <summary>Sends the CopyInResponse of a COPY that lacks its data, and takes it out of the later answer.</summary>
-    private async ValueTask<DirectReply> PromptOnceAsync(RestingSession session, DirectReply reply, long began)
+    private async ValueTask<DirectReply> PromptOnceAsync(DirectReply reply, long began)
     {
         if (IsPrompted)
         {
             return reply.Answer is { } answer ? reply with { Answer = AnswerFrames.WithoutPrompt(answer) } : reply;
-        }
-
-        // The session would take the wait for the data for idle time.
-        if (Block is not null && Profiles.LimitsIdleTime(session.Profile, Block.State))
-        {
-            return DirectReply.Left(HomeReason.Idle);
         }
 
         arrival.PromptedAt = began;

@@ -38,7 +38,10 @@ internal sealed partial class DirectRelay(
 
     private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, EndIfIdle);
 
-    private DirectClient Client => field ??= new DirectClient(direct, spans, SendPieceAsync) { HandsOverWhileSending = true };
+    /// <summary>Interrupts the read of the client's bytes, on any thread. Null when the client's stream would not survive that.</summary>
+    public required Action? Interrupt { get; init; }
+
+    private DirectClient Client => field ??= new DirectClient(direct, spans, SendPieceAsync, Interrupt) { HandsOverWhileSending = true };
 
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
@@ -73,7 +76,7 @@ internal sealed partial class DirectRelay(
             }
 
             fromClient.AdvanceTo(buffer.Start, read.Buffer.End);
-            if (read.IsCompleted || read.IsCanceled)
+            if (read.IsCompleted)
             {
                 return true;
             }
@@ -225,8 +228,10 @@ internal sealed partial class DirectRelay(
         try
         {
             // Without a session the block stays where it is.
-            await (Client.IsDue && resuming is null ? SendAsync(default, HomeReason.Idle, CancellationToken.None) : default)
-                .ConfigureAwait(false);
+            if (Client.IsDue && resuming is null && !Client.TryExpireCopy())
+            {
+                await SendAsync(default, HomeReason.Idle, CancellationToken.None).ConfigureAwait(false);
+            }
         }
         catch (Exception ended) when (PgConnection.IsLoss(ended))
         {

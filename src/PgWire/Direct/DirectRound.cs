@@ -78,6 +78,9 @@ internal sealed class DirectRound
 
     public bool IsQuery => Steps is [{ Text.ParameterOids: null }];
 
+    /// <summary>True for a Query that comes with all data of a COPY.</summary>
+    public bool HasCopyData => Messages.Span is [(byte)'Q', .., (byte)'c', 0, 0, 0, sizeof(int)];
+
     /// <summary>True when it prepares one statement for later rounds, and runs nothing. An unnamed one must be described too.</summary>
     public bool OnlyDescribes { get; private set; }
 

@@ -18,10 +18,11 @@ internal sealed class HomeClient : IDisposable
     private bool hasTried;
 
     /// <param name="writer">The client's, for streamed answers. The session's loop waits for the round meanwhile.</param>
-    public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer)
+    /// <param name="wake">As for <see cref="RoundArrival"/>.</param>
+    public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer, Action? wake)
     {
         (this.session, this.direct) = (session, direct);
-        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans(), piece => SendAsync(writer, piece))
+        client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans(), piece => SendAsync(writer, piece), wake)
         {
             BlockIsDue = Wait.Wake,
         };
@@ -78,6 +79,9 @@ internal sealed class HomeClient : IDisposable
     /// </summary>
     public ValueTask<bool> PrepareForAsync(byte type, ReadOnlyMemory<byte> body) =>
         hasTried || IsSpread ? TellBeforeAsync(type, body) : new(RunsNothing(type, body.Span));
+
+    /// <inheritdoc cref="DirectClient.TryExpireCopy"/>
+    public bool TryExpireCopy() => client.TryExpireCopy();
 
     /// <inheritdoc cref="DirectClient.LeaveRound"/>
     public bool LeaveRound() => client.LeaveRound();

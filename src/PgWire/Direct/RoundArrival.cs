@@ -4,21 +4,33 @@ namespace Picodata.PgWire;
 
 /// <summary>
 /// Decides how many of a client's bytes its next round may take, and whether to wait for more (docs/internals/direct.md).
-/// A round with a long Bind message or with much COPY data needs a place in the <see cref="LargeRoom"/>. Used by one thread at a time.
+/// A round with a long Bind message or with much COPY data needs a place in the <see cref="LargeRoom"/>.
+/// Any thread may call <see cref="Expire"/>. All other calls come one after the other.
 /// </summary>
-internal sealed class RoundArrival(LargeRoom room, TimeProvider time)
+/// <param name="wake">Ends the wait for the client's bytes. Null when that is impossible, so only small rounds are waited for.</param>
+internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wake)
 {
     /// <summary>Room for the messages after a Bind.</summary>
     private const int TailBytes = 256;
 
-    /// <summary>A slower COPY goes to the session, which reports its errors and its progress as the data comes.</summary>
-    private static readonly TimeSpan LongestCopy = TimeSpan.FromSeconds(1);
+    /// <summary>A slower round goes to the session. That counts its memory, keeps its timeouts, and reports the errors of a COPY.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+
+    /// <summary>Not null while a COPY or a large round is waited for.</summary>
+    private ITimer? timer;
+
+    private volatile bool isExpired;
 
     /// <summary>The bytes of the whole messages that a prompted COPY is known to have.</summary>
     private long copied;
 
     /// <summary>When a COPY began whose client has got the CopyInResponse; null for none. It is a timestamp.</summary>
     public long? PromptedAt { get; set; }
+
+    /// <summary>True when the session has to get a round that would have to be waited for, and a prompted COPY in any case.</summary>
+    public bool IsExpired => isExpired || wake is null;
 
     /// <summary>True while the client has a place. That serves its round and the answer.</summary>
     public bool HasRoom { get; private set; }
@@ -62,14 +74,41 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time)
     /// <summary>The most bytes of the round at the beginning of a buffer. It is 0 when a prompted COPY cannot run as a round now.</summary>
     public int LimitOf(in ReadOnlySequence<byte> buffer) =>
         PromptedAt is null && buffer.Length <= LargeRoom.SmallBytes ? LargeRoom.SmallBytes
-        : LeadOf(buffer) is (long bytes, IsWhole: true) && LimitFor(bytes) is { } limit ? limit
+        : !IsExpired && LeadOf(buffer) is (long bytes, IsWhole: true) && LimitFor(bytes) is { } limit ? limit
         : PromptedAt is null ? LargeRoom.SmallBytes
         : 0;
 
     /// <summary>True when these bytes hold no round yet, and the client is about to send the rest.</summary>
-    public bool AwaitsRest(in ReadOnlySequence<byte> buffer, bool inBlock) => PromptedAt is { } began
-        ? time.GetElapsedTime(began) < LongestCopy && LeadOf(buffer) is (long bytes, IsWhole: false) && LimitFor(bytes) is not null
-        : IsArriving(buffer, inBlock, (LeadOf(buffer) is { } lead ? LimitFor(lead.Bytes) : null) ?? LargeRoom.SmallBytes);
+    public bool AwaitsRest(in ReadOnlySequence<byte> buffer, bool inBlock)
+    {
+        if (PromptedAt is null && IsArriving(buffer, inBlock))
+        {
+            return true;
+        }
+
+        bool waits = !IsExpired && LeadOf(buffer) is var (bytes, isWhole) && LimitFor(bytes) is { } limit
+            && (PromptedAt is null ? IsArriving(buffer, inBlock, limit) : !isWhole);
+        lock (gate)
+        {
+            timer ??= waits ? time.CreateTimer(_ => Expire(), null, LongestWait, Timeout.InfiniteTimeSpan) : null;
+            return waits && !isExpired;
+        }
+    }
+
+    /// <summary>Leaves the present round to the session, if it is a COPY or a large one. Hitting the wrong round costs only time.</summary>
+    public void Expire()
+    {
+        lock (gate)
+        {
+            isExpired = true;
+            if (timer is null)
+            {
+                return;
+            }
+        }
+
+        wake!();
+    }
 
     /// <summary>Call this when a round was answered or left to the session. Returns true when it was a prompted COPY.</summary>
     public bool End()
@@ -80,7 +119,8 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time)
         }
 
         bool wasPrompted = PromptedAt is not null;
-        (HasRoom, PromptedAt, copied) = (false, null, 0);
+        timer?.Dispose();
+        (HasRoom, PromptedAt, copied, timer, isExpired) = (false, null, 0, null, false);
         return wasPrompted;
     }
 

@@ -191,7 +191,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         {
             Expected = (spaces, bucket),
             Drawn = lead?.Drawn,
-            MayCommit = commits,
+            MayCommit = commits && (round.HasCopyData || keys.Found is not [{ ReadsClient: true }, ..]),
             MayTravel = mayTravel,
             Receiver = keys.MayStream && round.EndsWithRun ? request.Receiver : null,
         };

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Picodata.Harness;
 using Picodata.PgWire;
 using Xunit;
 
@@ -48,7 +49,7 @@ public sealed class ArrivingRoundTests
     {
         var room = new LargeRoom();
         var buffer = new ReadOnlySequence<byte>(Messages(messages)[..^missing]);
-        RoundArrival New() => new(room, new StoppedTime()) { PromptedAt = isPrompted ? 0 : null };
+        RoundArrival New() => new(room, new ManualTime(), () => { }) { PromptedAt = isPrompted ? 0 : null };
         RoundArrival first = New();
 
         Assert.Equal(waits, first.AwaitsRest(buffer, inBlock: false));
@@ -62,9 +63,4 @@ public sealed class ArrivingRoundTests
 
     private static byte[] Message(char type, int length) =>
         [(byte)type, .. BitConverter.GetBytes(length + 4).Reverse(), .. new byte[length]];
-
-    private sealed class StoppedTime : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-    }
 }

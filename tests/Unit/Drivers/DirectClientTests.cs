@@ -24,6 +24,7 @@ public sealed class DirectClientTests : IAsyncLifetime
     private SpreadPlaces places = null!;
     private ScriptedOwners owners = null!;
     private DirectClient client = null!;
+    private int wakes;
 
     public async ValueTask InitializeAsync()
     {
@@ -31,7 +32,8 @@ public sealed class DirectClientTests : IAsyncLifetime
         await using var admin = new SqlClient(places.Bench.Session());
         await admin.RunAsync("create table t (id int primary key, n int)");
         owners = new ScriptedOwners(places.Bench.Engine.Direct);
-        client = new DirectClient(new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log), spans: null, _ => default);
+        var direct = new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log);
+        client = new DirectClient(direct, spans: null, _ => default, () => wakes++);
     }
 
     public async ValueTask DisposeAsync()
@@ -215,6 +217,8 @@ public sealed class DirectClientTests : IAsyncLifetime
         owners.Replies.Enqueue(DirectReply.Left(HomeReason.TooLong) with { Description = Message('G', "") });
         Assert.Null(await RunAsync(copy));
         var part = new ReadOnlySequence<byte>([.. Message('Q', copy), .. Message('d', "1")]);
+        Assert.False(owners.Requests.Single().Request.MayCommit);
+        Assert.True(client.AwaitsRest(part));
 
         owners.Clock.Advance(TimeSpan.FromSeconds(meanwhile == "pause" ? 1 : 0));
         if (meanwhile == "cancel")
@@ -223,9 +227,9 @@ public sealed class DirectClientTests : IAsyncLifetime
         }
 
         Assert.Null(client.Read(part, Session, _ => null));
-        Assert.Equal(waits, client.AwaitsRest(part));
+        Assert.Equal((waits, waits ? 0 : 1), (client.AwaitsRest(part), wakes));
         var whole = new ReadOnlySequence<byte>([.. part.ToArray(), .. Message('c', "")]);
-        Assert.Equal(meanwhile == "cancel" ? null : (int)whole.Length, client.Read(whole, Session, _ => null)?.Messages.Length);
+        Assert.Equal(waits ? (int)whole.Length : null, client.Read(whole, Session, _ => null)?.Messages.Length);
         Assert.Equal((true, false), (client.LeaveRound(), client.LeaveRound()));
     }
 

@@ -81,7 +81,6 @@ public sealed class DirectCopyTests(DirectCluster cluster) : IAsyncLifetime
         await AssertAsInSessionAsync(
             load with { Data = [.. Rows(2000, n: "1"), .. Data("9999\t1\tno\n"), .. Done], After = ["ROLLBACK TO s", "COMMIT"] }, true);
         await AssertAsInSessionAsync(load with { Data = [.. Rows(60_000, n: "1"), .. Done] }, false);
-        await AssertAsInSessionAsync(load with { Before = ["SET idle_in_transaction_session_timeout = 60000", "BEGIN"] }, false);
     }
 
     [Fact]
@@ -106,25 +105,30 @@ public sealed class DirectCopyTests(DirectCluster cluster) : IAsyncLifetime
             true);
     }
 
+    /// <summary>The client sends nothing after the prompt.</summary>
     [Theory]
-    [InlineData("i1")]
-    [InlineData("i3")]
-    public async Task A_cancel_between_the_prompt_and_the_data_ends_it(string instance)
+    [InlineData("i1", "SELECT 1", true)]
+    [InlineData("i3", "SELECT 1", true)]
+    [InlineData("i3", "BEGIN", true)]
+    [InlineData("i1", "SET statement_timeout = 300", false)]
+    [InlineData("i3", "SET statement_timeout = 300", false)]
+    public async Task A_cancel_or_timeout_ends_it_while_its_client_stalls(string instance, string before, bool cancels)
     {
-        await cluster.Processes.UntilAsync("a prompted COPY is cancelled", async () =>
+        await cluster.Processes.UntilAsync("a prompted COPY has ended", async () =>
         {
             bool wasDirect = false;
-            var load = new Load(instance, "p", "COPY p FROM STDIN", [.. Rows(10), .. Flush, .. Done])
+            var load = new Load(instance, "p", "COPY p FROM STDIN", [])
             {
+                Before = [before],
+                After = ["ROLLBACK"],
                 AfterPrompt = async () =>
                 {
                     wasDirect = await IsDirectAsync();
-                    await cluster.AtHomeAsync($"SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE usename = '{t}'");
+                    await cluster.AtHomeAsync($"SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE usename = '{t}' AND {cancels}");
                 },
             };
 
-            string answers = (await TalkAsync(load, "on")).Answers;
-            Assert.Matches("(?s)^G[^G]*E.*C57014.*Z.*D.*0", answers);
+            Assert.Matches("(?s)^G[^G]*E.*C57014", (await TalkAsync(load, "on")).Answers);
             return wasDirect;
         });
     }
@@ -157,6 +161,18 @@ public sealed class DirectCopyTests(DirectCluster cluster) : IAsyncLifetime
             await locking!;
             return wasDirect;
         });
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_slow_one_goes_on_in_the_session(string instance)
+    {
+        var load = new Load(instance, "p", "COPY p FROM STDIN", [.. Rows(10), .. Done]);
+        Task UntilAtHomeAsync() => cluster.Processes.UntilAsync("the session runs it", async () => !await IsDirectAsync());
+        await AssertAsInSessionAsync(load, true);
+
+        await AssertAsInSessionAsync(load with { AfterPrompt = UntilAtHomeAsync }, false);
     }
 
     private static byte[] Data(string text) => Message('d', Encoding.UTF8.GetBytes(text));
