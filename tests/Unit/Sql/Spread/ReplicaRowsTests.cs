@@ -42,6 +42,12 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
         await places.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("option (sql_motion_row_max = 5)", false)]
+    public async Task A_query_whose_moved_rows_are_counted_is_left_to_the_primary(string option, bool runs) =>
+        Assert.Equal(runs, await RunsAsync($"select id from t where id = 1 {option}"));
+
     [Fact]
     public async Task A_source_that_has_given_up_its_rows_does_not_go_by_its_old_map()
     {
