@@ -118,10 +118,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
             catch (Exception error) when (error is not (FatalException or ClientLostException))
             {
-                // An error of Parse or Describe fails a direct block too.
-                Messages.SessionKnows &= Direct is not { InBlock: true };
-                await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
-                Report(error, type);
+                await ReportAsync(error, type).ConfigureAwait(false);
             }
 
             if (type is (byte)'Q' or (byte)'S' or (byte)'F')
@@ -366,8 +363,11 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     }
 
     /// <summary>After an error of the extended protocol, the messages up to Sync are skipped.</summary>
-    private void Report(Exception error, byte type)
+    private async ValueTask ReportAsync(Exception error, byte type)
     {
+        // An error of Parse or Describe fails a direct block too.
+        Messages.SessionKnows &= Direct is not { InBlock: true };
+        await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
         connection.ThrowIfEnding();
         _output.EndCopyIn();
         Messages.Report(Told(error));
