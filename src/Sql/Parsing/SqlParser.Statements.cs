@@ -346,8 +346,12 @@ public sealed partial class SqlParser
     private VacuumStatement ParseVacuum()
     {
         int position = Position;
-        Unused(IsWord("vacuum") ? UnusedClause.Vacuum : UnusedClause.Analyze);
         bool isVacuum = AcceptWord("vacuum");
+        if (isVacuum)
+        {
+            Unused(UnusedClause.Vacuum);
+        }
+
         bool isAnalyze = !isVacuum;
         bool isVerbose = false;
         if (!isVacuum)

@@ -3,7 +3,7 @@ namespace Picodata.Sql.Parsing;
 /// <summary>Clauses and statements that are read, and from which nothing follows here. What would change a row, a right or a guarantee is not among them: it is built, or refused.</summary>
 public enum UnusedClause
 {
-    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Estimators, Freeze, NoInherit, NotValid, Reindex,
+    Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Estimators, Freeze, NoInherit, NotValid, Reindex,
     ReplicaIdentity, Rules, SchemaTimeout, Storage, SubtypeDifference, Tablespace, Vacuum, Vinyl,
 }
 
@@ -12,7 +12,6 @@ public static class UnusedClauses
 {
     public static readonly IReadOnlyDictionary<UnusedClause, string> Notices = new Dictionary<UnusedClause, string>
     {
-        [UnusedClause.Analyze] = "ANALYZE has no effect here: tables are counted as they are written",
         [UnusedClause.Clustering] = "CLUSTER has no effect here: rows are stored in primary key order",
         [UnusedClause.Collation] = "COLLATE has no effect here: attributes and the columns of a partition cannot have their own",
         [UnusedClause.ColumnStorage] = "options of columns have no effect here: rows are in memory",
