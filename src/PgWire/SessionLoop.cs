@@ -33,9 +33,6 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Bytes of a message that may be handled on a thread that serves many connections.</summary>
     public const int BriefMessage = 16 * 1024;
 
-    /// <summary>What is made of each byte of a long message while it is carried out, as measured with many short literals.</summary>
-    private const int BytesOfText = 12, BytesOfParameter = 3;
-
     /// <summary>Bytes of notifications that are written before the client has to take them.</summary>
     private const int NotificationsAtATime = 64 * 1024;
 
@@ -111,8 +108,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                     throw type == SessionNotes.Type ? new FatalException(refusal) : refusal;
                 }
 
-                bool isLong = body.Length > LongMessage.Least && type != SessionNotes.Type;
-                ValueTask handling = isLong ? HandleLongAsync(type, body) : HandleAsync(type, body);
+                ValueTask handling = HandleAsync(type, body);
                 wasWaiting |= !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }
@@ -316,21 +312,6 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         Direct.NoteSent();
         connection.ThrowIfEnding();
         return true;
-    }
-
-    /// <summary>A text becomes a string, a tree and a plan: they are counted before they are made.</summary>
-    private async ValueTask HandleLongAsync(byte type, ReadOnlyMemory<byte> body)
-    {
-        long more = (type == (byte)'B' ? BytesOfParameter : BytesOfText) * (long)body.Length;
-        session.Memory.Take(more);
-        try
-        {
-            await HandleAsync(type, body).ConfigureAwait(false);
-        }
-        finally
-        {
-            session.Memory.GiveBack(more);
-        }
     }
 
     private ValueTask HandleAsync(byte type, ReadOnlyMemory<byte> body)

@@ -10,10 +10,43 @@ namespace Picodata.PgWire;
 /// </summary>
 internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, FrameOutput output, NameCache names)
 {
+    /// <summary>As <see cref="ISqlSession.BytesOfText"/>, for a Bind message.</summary>
+    private const int BytesOfParameter = 3;
+
     /// <summary>Set when a Query or Sync reaches the session, which has then handled any error. The caller resets it.</summary>
     public bool SessionKnows { get; set; }
 
-    public ValueTask HandleAsync(byte type, ReadOnlyMemory<byte> body)
+    public ValueTask HandleAsync(byte type, ReadOnlyMemory<byte> body) =>
+        body.Length > LongMessage.Least ? RunLongAsync(type, body) : RunAsync(type, body);
+
+    /// <summary>Tells the client of an error, and the session unless the error has come from it.</summary>
+    public void Report(DbException error)
+    {
+        writer.Abandon();
+        if (!SessionKnows)
+        {
+            session.Fail();
+        }
+
+        writer.Error(error, "ERROR");
+    }
+
+    /// <summary>A text becomes a string, a tree and a plan. They are counted before they are made.</summary>
+    private async ValueTask RunLongAsync(byte type, ReadOnlyMemory<byte> body)
+    {
+        long more = (type == (byte)'B' ? BytesOfParameter : ISqlSession.BytesOfText) * (long)body.Length;
+        session.Memory.Take(more);
+        try
+        {
+            await RunAsync(type, body).ConfigureAwait(false);
+        }
+        finally
+        {
+            session.Memory.GiveBack(more);
+        }
+    }
+
+    private ValueTask RunAsync(byte type, ReadOnlyMemory<byte> body)
     {
         switch (type)
         {
@@ -38,18 +71,6 @@ internal sealed class SessionMessages(ISqlSession session, FrameWriter writer, F
             default:
                 throw FatalException.Protocol($"unexpected message type {type}");
         }
-    }
-
-    /// <summary>Tells the client of an error, and the session unless the error has come from it.</summary>
-    public void Report(DbException error)
-    {
-        writer.Abandon();
-        if (!SessionKnows)
-        {
-            session.Fail();
-        }
-
-        writer.Error(error, "ERROR");
     }
 
     private ValueTask QueryAsync(ReadOnlyMemory<byte> body)

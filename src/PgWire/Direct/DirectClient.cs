@@ -123,7 +123,7 @@ internal sealed class DirectClient : IDisposable
         bool onlyPrepares = round is { OnlyDescribes: true, Named: not null };
         DirectActivity? before = onlyPrepares ? activity.Shown : null;
         long began = arrival.PromptedAt ?? Time.GetTimestamp();
-        string text = round.Steps is [.., var last] ? last.Text.Sql : activity.Shown?.Query ?? "";
+        string text = round.Steps is [.., var last] ? last.Text.Shown : activity.Shown?.Query ?? "";
         rounds.Begin();
         if (IsPrompted && arrival.IsExpired)
         {
@@ -203,7 +203,7 @@ internal sealed class DirectClient : IDisposable
             stream.Reset();
         }
 
-        arrival.End();
+        arrival.End(keepsRoom: Untold.HasLongText);
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -238,6 +238,7 @@ internal sealed class DirectClient : IDisposable
     public void Dispose()
     {
         NoteSent();
+        arrival.End();
         activity.Dispose();
         if (Block is { } open)
         {

@@ -199,7 +199,7 @@ internal sealed class DirectRound
         {
             case ('H', _):
                 return body.IsEmpty;
-            case ('P', _) when body.Length <= LargeRoom.SmallBytes:
+            case ('P', _) when body.Length <= LargeRoom.SmallBytes || body.Span[0] == 0:
                 return TryParse(NameIn(ref message), new DirectText(encoding.Decode(message.CStringBytes()), message.ParameterOids()));
             case ('B', _):
                 return MayBeOwn(message.CStringBytes()) && TryBind(NameIn(ref message), body[^message.Rest().Length..]);

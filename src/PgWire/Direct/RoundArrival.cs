@@ -4,7 +4,7 @@ namespace Picodata.PgWire;
 
 /// <summary>
 /// Decides how many of a client's bytes its next round may take, and whether to wait for more (docs/internals/direct.md).
-/// A round with a long Bind message or with much COPY data needs a place in the <see cref="LargeRoom"/>.
+/// A round with a long text, a long Bind message or much COPY data needs a place in the <see cref="LargeRoom"/>.
 /// Any thread may call <see cref="Expire"/>. All other calls come one after the other.
 /// </summary>
 /// <param name="wake">Ends the wait for the client's bytes. Null when that is impossible, so only small rounds are waited for.</param>
@@ -111,16 +111,17 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
     }
 
     /// <summary>Call this when a round was answered or left to the session. Returns true when it was a prompted COPY.</summary>
-    public bool End()
+    /// <param name="keepsRoom">The client still has something large.</param>
+    public bool End(bool keepsRoom = false)
     {
-        if (HasRoom)
+        if (HasRoom && !keepsRoom)
         {
             room.GiveBack();
         }
 
         bool wasPrompted = PromptedAt is not null;
         timer?.Dispose();
-        (HasRoom, PromptedAt, copied, timer, isExpired) = (false, null, 0, null, false);
+        (HasRoom, PromptedAt, copied, timer, isExpired) = (HasRoom && keepsRoom, null, 0, null, false);
         return wasPrompted;
     }
 
@@ -130,8 +131,8 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
         : null;
 
     /// <summary>
-    /// The bytes that a round needs at least: those up to its first Bind, or to the end of its COPY data, and whether they have arrived.
-    /// Null when another message comes first.
+    /// The bytes that a round needs at least: those up to its first Bind, or to the end of its long Query or its COPY data.
+    /// It also tells whether they have arrived. Null when another message comes first.
     /// </summary>
     private (long Bytes, bool IsWhole)? LeadOf(in ReadOnlySequence<byte> buffer)
     {
@@ -141,8 +142,8 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
         while (reader.TryRead(out byte type) && reader.TryReadBigEndian(out int length))
         {
             (long start, long end) = (reader.Consumed - DirectRound.HeadBytes, reader.Consumed + length - sizeof(int));
-            bool isData = isQuery && (char)type is 'd' or 'c', isLast = isQuery ? type == 'c' : type == 'B';
-            bool isPreamble = (isQuery ? start == 0 : (char)type is 'P' or 'D' or 'C') && end <= LargeRoom.SmallBytes;
+            bool isData = isQuery && (char)type is 'd' or 'c', isPreamble = isQuery ? start == 0 : (char)type is 'P' or 'D' or 'C';
+            bool isLast = isQuery ? type == 'c' || (isPreamble && end > LargeRoom.SmallBytes && PromptedAt is null) : type == 'B';
             if (length < sizeof(int) || !(isData || isLast || isPreamble))
             {
                 return null;

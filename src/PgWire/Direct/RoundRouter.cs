@@ -30,7 +30,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 {
     /// <summary>Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
-    /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, CALL and DO.</param>
+    /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, long texts, CALL and DO.</param>
     /// <param name="settings">The session's, if the round may change it. Only a round that is likely to do so takes them along.</param>
     public async ValueTask<RoundRoute> FindAsync(
         RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts, byte[]? settings)
@@ -64,7 +64,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             }
 
             DirectBackoff BackoffOf(DirectStatement lead) =>
-                IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
+                keys.HasOwnPlan ? ofScripts : IsAlone(keys) ? lead.Backoff : round.IsQuery ? ofScripts : lead.Backoff.InBatches;
 
             if (settings is not null && request.Block is null && UsesOnlySession(keys) && places.Nearest is { } holder)
             {

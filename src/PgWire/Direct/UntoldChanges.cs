@@ -25,6 +25,9 @@ internal sealed class UntoldChanges
 
     public bool HasUnnamed => statements.ContainsKey("");
 
+    /// <summary>True when the unnamed statement needs a place in the <see cref="LargeRoom"/>.</summary>
+    public bool HasLongText => statements.GetValueOrDefault("").Text is { IsLong: true };
+
     public bool HasRoom => statements.Count < MostStatements && characters < MostCharacters;
 
     /// <summary>The session as it will be when it has been told.</summary>

@@ -70,6 +70,9 @@ public interface IPortal
 /// </summary>
 public interface ISqlSession : IAsyncDisposable
 {
+    /// <summary>The memory that each byte of a long text takes while it runs, as measured with many short literals.</summary>
+    const int BytesOfText = 12;
+
     TransactionStatus Status { get; }
 
     /// <summary>Settings that are reported at the start of a session, section 4 of the protocol: name to value.</summary>

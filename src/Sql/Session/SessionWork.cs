@@ -73,6 +73,10 @@ internal sealed class SessionWork(
 
     private TimeSpan StatementLimit => timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
 
+    /// <summary>What pg_stat_activity keeps of a statement that has ended.</summary>
+    public static string BeginningOf(string text) =>
+        text.Length > KeptText ? text[..(char.IsLowSurrogate(text[KeptText]) ? KeptText - 1 : KeptText)] : text;
+
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
     public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
@@ -218,11 +222,7 @@ internal sealed class SessionWork(
             DropBuffers();
         }
 
-        if (!keepsText && LastQuery.Length > KeptText)
-        {
-            LastQuery = LastQuery[..(char.IsLowSurrogate(LastQuery[KeptText]) ? KeptText - 1 : KeptText)];
-        }
-
+        LastQuery = keepsText ? LastQuery : BeginningOf(LastQuery);
         limit?.Dispose();
         limit = null;
         lock (gate)

@@ -38,14 +38,16 @@ public sealed class ArrivingRoundTests
     [InlineData("P10 B900000", 1, false, true)]
     [InlineData("P10 B900000 E5 S0", 1, false, true)]
     [InlineData("P10 B1100000", 500_000, false, false)]
-    [InlineData("Q900000", 1, false, false)]
-    [InlineData("P900000 B10", 20, false, false)]
+    [InlineData("Q900000", 1, false, true)]
+    [InlineData("Q1100000", 500_000, false, false)]
+    [InlineData("P900000 B10", 20, false, true)]
+    [InlineData("P900000 B900000", 899_000, false, false)]
     [InlineData("Q10 d900000", 0, true, true)]
     [InlineData("Q10 d900000 d10", 12, true, true)]
     [InlineData("Q10 d900000 c0", 0, true, false)]
     [InlineData("Q10 d900000 f3", 0, true, false)]
     [InlineData("Q10 d900000 d900000", 899_000, true, false)]
-    public void It_waits_for_long_values_and_COPY_data_only_with_a_place(string messages, int missing, bool isPrompted, bool waits)
+    public void It_waits_for_long_messages_and_COPY_data_only_with_a_place(string messages, int missing, bool isPrompted, bool waits)
     {
         var room = new LargeRoom();
         var buffer = new ReadOnlySequence<byte>(Messages(messages)[..^missing]);

@@ -5,10 +5,15 @@ namespace Picodata.Sql;
 /// <param name="Shape">The <see cref="ShapeOf"/> that the client relies on; 0 when it was told none.</param>
 public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape = 0)
 {
-    /// <summary>Characters. Longer prepared statements run at the home.</summary>
+    /// <summary>Characters. A longer text is direct only as a Query or an unnamed statement, in the round that brings it.</summary>
     public const int Longest = 64 * 1024;
 
     private bool? mayAskForDraws, mayPreferReplica;
+
+    public bool IsLong => Sql.Length > Longest;
+
+    /// <summary>What administrators see of it.</summary>
+    public string Shown => IsLong ? SessionWork.BeginningOf(Sql) : Sql;
 
     /// <summary>A cheap test of whether it needs <see cref="DirectDraws.Taken"/>. After a wrong no, it runs at the home.</summary>
     public bool MayAskForDraws => mayAskForDraws ??= Mentions("currval") || Mentions("lastval");

@@ -18,6 +18,9 @@ public sealed class KeyFinder
     private readonly ClientStatements statements;
     private bool hasLimit, hasPlanned, changesPath;
 
+    /// <summary>The memory that is counted for long texts and their plans.</summary>
+    private long longBytes;
+
     /// <summary>True after a statement whose effects only the round's end can check.</summary>
     private bool mayBeRefusedLate;
 
@@ -26,6 +29,9 @@ public sealed class KeyFinder
 
     /// <summary>The statements with a plan, in their order.</summary>
     public List<DirectStatement> Found { get; } = [];
+
+    /// <summary>True when a plan was made for this round alone, because its text is unlikely to come again.</summary>
+    public bool HasOwnPlan { get; private set; }
 
     /// <summary>True when there are other statements too.</summary>
     public bool HasCommands { get; private set; }
@@ -96,6 +102,14 @@ public sealed class KeyFinder
                 return Add(plan, literals);
             }
 
+            string? head = InsertHead.Of(text.Sql);
+            if (head is not null || text is { IsLong: true, ParameterOids: null })
+            {
+                // In the cache, the plans of such texts would displace many others.
+                HasOwnPlan = true;
+                return await AddParsedAsync(head is null ? text : new DirectText(head, null), key: null).ConfigureAwait(false);
+            }
+
             string key = text.PlanKey;
             return plans.Find(key) is { HasOldStatistics: false } kept
                 ? Add(kept, text.ParameterOids is null ? [] : null)
@@ -155,10 +169,15 @@ public sealed class KeyFinder
     internal void Clear()
     {
         Found.Clear();
-        Deallocates = null;
+        if (longBytes > 0)
+        {
+            core.Share.GiveBack(longBytes);
+        }
+
+        (Deallocates, longBytes) = (null, 0);
         core.Work.Watch!.End();
         HasCommands = BeginsBlock = HasCalls = HasHomeCommands = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
-        MayStream = mayBeRefusedLate = false;
+        MayStream = mayBeRefusedLate = HasOwnPlan = false;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)
@@ -188,8 +207,15 @@ public sealed class KeyFinder
         changesPath = command is SetStatement { Name: SessionPath.Setting };
     }
 
-    private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string key)
+    private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string? key)
     {
+        if (text.IsLong)
+        {
+            long bytes = (long)text.Sql.Length * ISqlSession.BytesOfText;
+            core.Share.Take(bytes);
+            longBytes += bytes;
+        }
+
         IReadOnlyList<Statement> script = SqlParser.ParseScript(text.Sql);
         Deallocates = script is [DeallocateStatement only] ? only.Name : null;
         foreach (Statement statement in script)
@@ -216,7 +242,8 @@ public sealed class KeyFinder
             }
 
             // Only a Query brings the data of a COPY along.
-            if ((Found[^1].ReadsClient = statement is CopyStatement { IsFrom: true }) && text.ParameterOids is not null)
+            Found[^1].ReadsClient = statement is CopyStatement { IsFrom: true };
+            if (Found[^1].ReadsClient && text.ParameterOids is not null)
             {
                 return HomeReason.Command;
             }

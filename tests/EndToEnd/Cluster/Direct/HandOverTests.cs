@@ -40,7 +40,7 @@ public sealed class HandOverTests(DirectCluster cluster)
         await using NpgsqlConnection client = await cluster.BeginAsync(t, "BEGIN ISOLATION LEVEL REPEATABLE READ", at: "i1");
         await cluster.AtHomeAsync($"UPDATE {t} SET n = 5 WHERE id = {cluster.HomeKey}");
 
-        await RunAsync(client, $"SELECT 'now'::timestamptz -- {new string('x', 70_000)}");
+        await RunAsync(client, $"SELECT 'now'::timestamptz -- {new string('x', 1_100_000)}");
 
         Assert.Equal(0, await RunAsync(client, read));
     }
