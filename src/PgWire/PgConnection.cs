@@ -52,6 +52,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     /// <summary>Null for a connection that comes by a stream, which may not survive an interrupted read.</summary>
     private Action? Waker => _aborted is null ? Interrupt : null;
 
+    private string? Address => connection.RemoteEndPoint?.ToString();
+
     /// <summary>Serves the connection to its end.</summary>
     public async Task RunAsync()
     {
@@ -224,7 +226,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         Volatile.Write(ref _input, opened.Input);
 
         ThrowIfEnding();
-        using IDisposable? admitted = service.Options.Gate?.Admit(opened.Startup.User, connection.RemoteEndPoint?.ToString(), Terminate);
+        using IDisposable? admitted = service.Options.Gate?.Admit(opened.Startup.User, Address, Terminate);
 
         DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere ? service.Options.Direct : null;
         RelayKind wanted = direct is { Places.MaySpread: true } ? RelayKind.WithNotes : RelayKind.Plain;
@@ -244,7 +246,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         await _writer.FlushAsync().ConfigureAwait(false);
 
         // An instance that gets notes has tried the direct way itself.
-        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct, _writer, Waker);
+        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct, _writer, Address, Waker);
         var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
         {
             Direct = own,
@@ -289,6 +291,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct, traced, spans)
         {
             Startup = opened.Packet,
+            Address = Address,
             Interrupt = Waker,
             WasIdleTooLong = () => Terminate(IdleTooLong()),
             Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
@@ -328,13 +331,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     }
 
     /// <summary>For a relayed connection, only the instance that relays it knows how the client is connected.</summary>
-    private LoginOrigin OriginOf(OpenedConnection opened)
-    {
-        string? address = connection.RemoteEndPoint?.ToString();
-        return connection.Items.TryGetValue(typeof(LoginOrigin), out object? relayed)
-            ? (LoginOrigin)relayed!
-            : new LoginOrigin(address, IsPrivate: opened.Tls is not null || Loopback.Is(address));
-    }
+    private LoginOrigin OriginOf(OpenedConnection opened) => connection.Items.TryGetValue(typeof(LoginOrigin), out object? relayed)
+        ? (LoginOrigin)relayed!
+        : new LoginOrigin(Address, IsPrivate: opened.Tls is not null || Loopback.Is(Address));
 
     private async Task AuthenticateAsync(OpenedConnection opened)
     {
@@ -354,7 +353,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     private void OpenSession(StartupPacket startup)
     {
         string? trusted = service.Options.TrustedUser;
-        var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString());
+        var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, Address);
         options = options with { NeedsPrimary = startup.Place == SessionPlace.Anywhere, IsCounted = service.Options.IsCounted };
         Interlocked.Exchange(ref _usesEngine, true);
         ISqlSession session = service.Engine.OpenSession(options);

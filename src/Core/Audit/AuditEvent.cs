@@ -16,6 +16,9 @@ public sealed record AuditEvent(string Title, AuditSeverity Severity, string Ini
 /// <summary>Takes events for the audit log. Thread-safe; no call waits for a disk, and none throws.</summary>
 public interface IAuditLog
 {
+    /// <summary>False when this instance drops all events.</summary>
+    bool IsOn => true;
+
     /// <summary>Something that has happened at this instance.</summary>
     void Tell(AuditEvent what);
 

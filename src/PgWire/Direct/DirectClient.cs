@@ -48,6 +48,9 @@ internal sealed class DirectClient : IDisposable
     /// <summary>False when a block cannot be handed over until the client has read an answer. It gets no large ones then.</summary>
     public bool HandsOverWhileSending { get; init; }
 
+    /// <inheritdoc cref="RoundClient.Address"/>
+    public required string? Address { get; init; }
+
     public DirectDraws Draws { get; } = new();
 
     public UntoldChanges Untold { get; } = new();
@@ -349,7 +352,7 @@ internal sealed class DirectClient : IDisposable
 
             // A session that listens gets its own notifications before ReadyForQuery. Others could wait for a stream, and hide a cancel.
             Receiver = session.HasBlocks ? stream : null,
-            SenderId = session.HasBlocks ? session.ProcessId : null,
+            Client = new RoundClient(session.HasBlocks ? session.ProcessId : null, Address, session.MayHaveCursors),
             Prepared = round.Prepared,
             Describes = round.Named?.Name ?? (round.OnlyDescribes ? "" : null),
             NeedsNoRows = round.OnlyDescribes,

@@ -41,7 +41,11 @@ internal sealed partial class DirectRelay(
     /// <summary>Interrupts the read of the client's bytes, on any thread. Null when the client's stream would not survive that.</summary>
     public required Action? Interrupt { get; init; }
 
-    private DirectClient Client => field ??= new DirectClient(direct, spans, SendPieceAsync, Interrupt) { HandsOverWhileSending = true };
+    /// <inheritdoc cref="RoundClient.Address"/>
+    public required string? Address { get; init; }
+
+    private DirectClient Client =>
+        field ??= new DirectClient(direct, spans, SendPieceAsync, Interrupt) { Address = Address, HandsOverWhileSending = true };
 
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)

@@ -12,8 +12,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <inheritdoc cref="RoundTerms.LockTicket"/>
     public long LockTicket { get; init; }
 
-    /// <inheritdoc cref="RoundTerms.SenderId"/>
-    public int? SenderId { get; init; }
+    public RoundClient Client { get; init; }
 
     /// <inheritdoc cref="DirectRound.Prepared"/>
     public (string Name, DirectText Text)[] Prepared { get; init; } = [];

@@ -18,12 +18,14 @@ internal sealed class HomeClient : IDisposable
     private bool hasTried;
 
     /// <param name="writer">The client's, for streamed answers. The session's loop waits for the round meanwhile.</param>
+    /// <param name="address">The client's.</param>
     /// <param name="wake">As for <see cref="RoundArrival"/>.</param>
-    public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer, Action? wake)
+    public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer, string? address, Action? wake)
     {
         (this.session, this.direct) = (session, direct);
         client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans(), piece => SendAsync(writer, piece), wake)
         {
+            Address = address,
             BlockIsDue = Wait.Wake,
         };
         session.DirectKey = SessionNotes.NewKey();

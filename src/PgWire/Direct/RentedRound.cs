@@ -49,7 +49,7 @@ internal sealed class RentedRound : IDisposable
         var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
         {
             LockTicket = request.LockTicket,
-            SenderId = request.SenderId,
+            Client = request.Client,
             Courier = courier,
             MayTravel = request.MayTravel,
             MayStream = request.MayStream,

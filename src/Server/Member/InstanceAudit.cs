@@ -23,6 +23,8 @@ internal sealed class InstanceAudit(InstanceContext here, Membership member)
     /// <summary>The audit log of sessions on a database that this instance writes.</summary>
     private sealed class AuditOfCommits(InstanceContext here, ChannelWriter<CommittedNews> heard, Database database) : IAuditLog
     {
+        public bool IsOn => here.Audit.IsOn;
+
         public void Tell(AuditEvent what) => here.Audit.Tell(what);
 
         /// <summary>They go through the log: whoever has the transaction hears what it has done, and by whom.</summary>

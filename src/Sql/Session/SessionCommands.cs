@@ -27,7 +27,7 @@ internal sealed class SessionCommands(EvaluationContext evaluation)
 
     public required ProcedureCalls Calls { get; init; }
 
-    public required CursorCommands Cursors { get => AtHome(field); init; }
+    public required CursorCommands Cursors { get; init; }
 
     public required LockCommand Locks { get => AtHome(field); init; }
 

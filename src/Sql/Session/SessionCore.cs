@@ -68,7 +68,7 @@ internal sealed class SessionCore
 
     public SqlEngine Engine { get; }
 
-    /// <summary>Null in a client's own session, as are the next three.</summary>
+    /// <summary>Null in a client's own session, as are the next four.</summary>
     public DirectAdmission? Direct => rented?.Admission;
 
     public RoundTransaction? Round => rented?.Round;
@@ -76,6 +76,8 @@ internal sealed class SessionCore
     public RoundRefusal? Refusal => rented?.Refusal;
 
     public CarriedSession? Carried => rented?.Carried;
+
+    public RoundAudit? Audit => rented?.Audit;
 
     public MemoryShare Share { get; }
 
@@ -116,7 +118,8 @@ internal sealed class SessionCore
         var round = new RoundTransaction(Engine, Evaluation, refusal, carried);
         Evaluation.SetFeature<ICarriedSession>(carried);
         Settings.BeforeSessionChange = carried.Require;
-        return new RentedParts(new DirectAdmission(Evaluation, round, refusal), round, refusal, carried);
+        var audit = new RoundAudit(Engine.Options.Audit, round, refusal);
+        return new RentedParts(new DirectAdmission(Evaluation, round, refusal, audit), round, refusal, carried, audit);
     }
 
     private SessionSettings NewSettings(bool isRented)
@@ -158,5 +161,6 @@ internal sealed class SessionCore
                 + $"value does not fit {column.Type.DisplayName}");
     }
 
-    private sealed record RentedParts(DirectAdmission Admission, RoundTransaction Round, RoundRefusal Refusal, CarriedSession Carried);
+    private sealed record RentedParts(
+        DirectAdmission Admission, RoundTransaction Round, RoundRefusal Refusal, CarriedSession Carried, RoundAudit Audit);
 }

@@ -20,8 +20,9 @@ internal sealed class SessionParts
         Commands = new Lazy<SessionCommands>(NewCommands, LazyThreadSafetyMode.None);
         var threads = new StatementThreads(core.Engine, core.Transaction, core.Evaluation, core.Frame, core.Work.Thread);
         Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
-        Portals = new Portals(core.Transaction, core.Frame, core.Counts, core.Share);
-        Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.OwnerRights, core.Work);
+        Portals = new Portals(core.Transaction, core.Evaluation, core.Frame, core.Counts, core.Share);
+        Rights = new StatementRights(
+            core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.OwnerRights, core.Work, core.Audit);
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits, core.Direct);
         Plans = new SessionPlans(
             core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread, core.Notices);
@@ -120,7 +121,7 @@ internal sealed class SessionParts
     /// <summary>Gives SQL functions their ways into the session.</summary>
     private void ServeFunctions()
     {
-        var facts = new SessionFacts(core.Login, core.Transaction, core.Evaluation, core.Identity, Rights);
+        var facts = new SessionFacts(core.Login, core.Transaction, core.Evaluation, core.Identity, Rights, core.Round);
         (core.Evaluation.Session, core.Evaluation.Settings) = (facts, SettingCommands);
         var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
             core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Work.Watch);
@@ -139,7 +140,7 @@ internal sealed class SessionParts
         }
         else
         {
-            core.Evaluation.SetFeature<ISessionCatalog>(new DirectCatalog(core.Transaction, core.Evaluation, Rights));
+            core.Evaluation.SetFeature<ISessionCatalog>(new DirectCatalog(core.Transaction, core.Evaluation, Rights, Portals));
         }
     }
 
@@ -171,7 +172,7 @@ internal sealed class SessionParts
             Blocks = new TransactionalBlocks(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, core.Frame,
                 Rights, Limits, Spread, Plans, Runner, explainer),
             Calls = new ProcedureCalls(core.Transaction, core.Settings, core.Evaluation, core.Frame, Rights, Spread, Plans, Runner),
-            Cursors = new CursorCommands(core.Transaction, core.Evaluation, core.Frame, Plans, Runner, Portals),
+            Cursors = new CursorCommands(core.Transaction, core.Evaluation, core.Frame, Plans, Runner, Portals, core.Round),
             Locks = new LockCommand(core.Engine, core.Transaction, core.Evaluation, core.Frame, Rights, Runner, NamedLocks),
             Discard = new DiscardCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals,
                 core.Statements, Ddl, channels, core.Carried),

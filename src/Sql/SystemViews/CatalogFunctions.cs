@@ -29,7 +29,7 @@ internal static class CatalogFunctions
         Add("pg_table_is_visible", SqlType.Bool, [O], (arguments, context) =>
         {
             uint oid = arguments.Oid(0);
-            CatalogSnapshot catalog = context.System().Catalog;
+            CatalogSnapshot catalog = context.Catalog();
             if (UserTypeRows.OfClass(catalog, oid) is { } composite)
             {
                 return Datum.Bool(catalog.IsVisible(composite));
@@ -40,7 +40,7 @@ internal static class CatalogFunctions
         });
         Add("pg_type_is_visible", SqlType.Bool, [O], (arguments, context) =>
         {
-            CatalogSnapshot catalog = context.System().Catalog;
+            CatalogSnapshot catalog = context.Catalog();
             return Datum.Bool(catalog.FindType(arguments.Oid(0)) is not { } type || UserType.Of(type) is not { } defined || catalog.IsVisible(defined));
         });
         string[] others =
@@ -61,19 +61,19 @@ internal static class CatalogFunctions
         AddOverloads("obj_description", T, [[O, N], [O]], (arguments, context) =>
         {
             uint catalog = arguments.Length > 1
-                ? context.System().Catalog.FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0
+                ? context.Catalog().FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0
                 : 1259;
-            return TextOrNull(context.System().Comment(catalog, arguments.Oid(0), 0));
+            return TextOrNull(context.Definitions().Comment(catalog, arguments.Oid(0), 0));
         });
         Add("col_description", T, [O, I], (arguments, context) =>
-            TextOrNull(context.System().Comment(1259, arguments.Oid(0), (int)arguments[1].AsInt)));
+            TextOrNull(context.Definitions().Comment(1259, arguments.Oid(0), (int)arguments[1].AsInt)));
         Add("shobj_description", T, [O, N], (arguments, context) =>
-            TextOrNull(context.System().Comment(context.System().Catalog.FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0, arguments.Oid(0), 0)));
+            TextOrNull(context.Definitions().Comment(context.Catalog().FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0, arguments.Oid(0), 0)));
     }
 
     /// <summary>What can be written by one event, of the relation in the first argument. The last argument says whether INSTEAD OF triggers count.</summary>
     private static bool[]? Writable(EvaluationContext context, ReadOnlySpan<Datum> arguments, Parsing.TriggerKind kind) =>
-        Binder.WritableColumns(context.System().Catalog, context.System().Catalog.FindRelation(arguments.Oid(0)), arguments[^1].AsBool ? kind : Parsing.TriggerKind.None);
+        Binder.WritableColumns(context.Catalog(), context.Catalog().FindRelation(arguments.Oid(0)), arguments[^1].AsBool ? kind : Parsing.TriggerKind.None);
 
     private static void Lookups()
     {
@@ -86,7 +86,7 @@ internal static class CatalogFunctions
         foreach (SqlType type in SqlType.All.Where(type => type.IsObjectReference && type != SqlType.RegConfig && type != SqlType.RegDictionary))
         {
             Add("to_" + type.Name, type, [T], (arguments, context) =>
-                Found(ObjectReference.Find(type, arguments[0].AsText, context.Types.Names ?? new CatalogNames(context.System().Catalog))));
+                Found(ObjectReference.Find(type, arguments[0].AsText, context.Types.Names ?? new CatalogNames(context.Catalog()))));
         }
 
         NamespaceRows.Register();
@@ -96,7 +96,7 @@ internal static class CatalogFunctions
 
     private static Datum SerialSequence(ReadOnlySpan<Datum> arguments, EvaluationContext context)
     {
-        CatalogSnapshot catalog = context.Feature<ISessionCatalog>().Catalog;
+        CatalogSnapshot catalog = context.Catalog();
         uint oid = new CatalogNames(catalog).FindRelation(arguments[0].AsText)
             ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{arguments[0].AsText}\" does not exist");
         string column = arguments[1].AsText;
@@ -152,7 +152,7 @@ internal static class CatalogFunctions
     {
         PartitionRows.Register();
         Add("pg_relation_is_publishable", SqlType.Bool, [SqlType.RegClass], (arguments, context) =>
-            Datum.Bool(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef { IsSystem: false }));
+            Datum.Bool(context.Catalog().FindRelation(arguments.Oid(0)) is TableDef { IsSystem: false }));
         Add("pg_column_is_updatable", SqlType.Bool, [SqlType.RegClass, I, SqlType.Bool], (arguments, context) =>
             Datum.Bool(Writable(context, arguments, Parsing.TriggerKind.Update)?.ElementAtOrDefault((int)arguments[1].AsInt - 1) == true
                 && Writable(context, arguments, Parsing.TriggerKind.Delete) is not null));

@@ -49,6 +49,11 @@ internal static class FunctionRegistration
     /// <summary>What the session lets catalog functions look at.</summary>
     public static ISystemAccess System(this EvaluationContext context) => context.Feature<ISystemAccess>();
 
+    /// <summary>The part of that which every primary has (docs/internals/direct.md).</summary>
+    public static ISessionCatalog Definitions(this EvaluationContext context) => context.Feature<ISessionCatalog>();
+
+    public static CatalogSnapshot Catalog(this EvaluationContext context) => context.Definitions().Catalog;
+
     public static Datum TextOrNull(string? text) => text is null ? Datum.Null : Datum.Text(text);
 
     /// <summary>The n-th argument as an oid.</summary>

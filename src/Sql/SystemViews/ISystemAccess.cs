@@ -182,15 +182,6 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>The session's share of the memory for clients.</summary>
     Core.MemoryShare Memory => Core.MemoryShare.Free;
 
-    /// <summary>The comment of an object (COMMENT ON), null when there is none.</summary>
-    /// <param name="classOid">Oid of the catalog that the object is in (1259 for relations).</param>
-    /// <param name="objectOid">The object.</param>
-    /// <param name="column">Attribute number, 0 for the object itself.</param>
-    string? Comment(uint classOid, uint objectOid, int column) => null;
-
-    /// <summary>True when policies of the table count for the user.</summary>
-    bool HasPolicies(TableDef table) => false;
-
     /// <summary>Rows of <c>_pico_recovery_window</c>.</summary>
     IReadOnlyCollection<RecoverySpan> RecoveryWindow => [];
 

@@ -20,7 +20,7 @@ internal static class IndexProperties
     private static string Property(ReadOnlySpan<Datum> arguments) => arguments[^1].AsText.ToLowerInvariant();
 
     private static TableIndex? Find(ReadOnlySpan<Datum> arguments, EvaluationContext context) =>
-        context.System().Catalog.FindIndex(arguments.Oid(0)) is (_, TableIndex index) ? index : null;
+        context.Catalog().FindIndex(arguments.Oid(0)) is (_, TableIndex index) ? index : null;
 
     private static Datum Answer(bool? value) => value is { } known ? Datum.Bool(known) : Datum.Null;
 

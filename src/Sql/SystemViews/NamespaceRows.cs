@@ -93,9 +93,9 @@ internal static class NamespaceRows
             return Datum.Array(DatumArray.Of(n, [.. schemas.Select(schema => Datum.Text(schema.Name))]));
         });
         Add("pg_my_temp_schema", o, [], (_, context) => Datum.Int(PathOf(context).Temporary?.Oid ?? 0));
-        Add("pg_is_other_temp_schema", SqlType.Bool, [o], (arguments, context) => Datum.Bool(context.System().Catalog.IsOfOtherSession(arguments.Oid(0))));
+        Add("pg_is_other_temp_schema", SqlType.Bool, [o], (arguments, context) => Datum.Bool(context.Catalog().IsOfOtherSession(arguments.Oid(0))));
         AddOverloads("pg_database_size", SqlType.Int8, [[n], [o]], (arguments, context) =>
-            Named(context.System().Catalog, context.System().Users, arguments[0]) is { } database ? SizeOf(database, context.System()) : Datum.Null);
+            Named(context.Catalog(), context.System().Users, arguments[0]) is { } database ? SizeOf(database, context.System()) : Datum.Null);
     }
 
     private static Datum SizeOf(DatabaseDef database, ISystemAccess session) =>
@@ -103,7 +103,7 @@ internal static class NamespaceRows
             ? RelationSize.OfDatabase(session, database.Oid)
             : throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied for database {database.Name}");
 
-    private static SearchPath PathOf(EvaluationContext context) => context.System().Catalog.Path;
+    private static SearchPath PathOf(EvaluationContext context) => context.Catalog().Path;
 
     /// <summary>has_schema_privilege; NULL for an oid that is no schema's.</summary>
     public static Datum HasOnSchema(CatalogSnapshot catalog, UserCatalog users, uint user, Datum named, string privileges) =>

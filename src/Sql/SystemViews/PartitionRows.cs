@@ -21,7 +21,7 @@ internal static class PartitionRows
         SqlType relation = SqlType.RegClass;
         Add("pg_get_partkeydef", SqlType.Text, [SqlType.Oid_], (arguments, context) =>
             TextOrNull(Find(context, arguments.Oid(0)) is { IsLeaf: false } parent
-                ? PartitionText.KeyOf(parent, context.System().Catalog, context)
+                ? PartitionText.KeyOf(parent, context.Catalog(), context)
                 : null));
         Add("pg_get_partition_constraintdef", SqlType.Text, [SqlType.Oid_], (arguments, context) =>
             TextOrNull(Find(context, arguments.Oid(0)) is { } partition ? PartitionText.ConstraintOf(partition, context) : null));
@@ -142,11 +142,11 @@ internal static class PartitionRows
         }
     }
 
-    private static Partition? Find(EvaluationContext context, uint oid) => context.System().Catalog.PartitionOf(context.System().Catalog.FindRelation(oid));
+    private static Partition? Find(EvaluationContext context, uint oid) => context.Catalog().PartitionOf(context.Catalog().FindRelation(oid));
 
     private static Member? MemberOf(EvaluationContext context, uint oid)
     {
-        Member? member = context.System().Catalog.FindIndex(oid) is var (table, index)
+        Member? member = context.Catalog().FindIndex(oid) is var (table, index)
             ? Find(context, table.Oid) is { } owner ? new Member(owner, index) : null
             : Find(context, oid) is { } partition ? new Member(partition, null) : null;
         return member is { Partition.IsLeaf: true, Parent: null } ? null : member;

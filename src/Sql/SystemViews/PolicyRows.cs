@@ -9,7 +9,7 @@ internal static class PolicyRows
 {
     public static void Register() => FunctionRegistration.AddOverloads("row_security_active", SqlType.Bool, [[SqlType.Text], [SqlType.Oid_]], (arguments, context) =>
     {
-        ISystemAccess session = context.System();
+        ISessionCatalog session = context.Definitions();
         uint? oid = arguments[0].Kind == DatumKind.Int ? (uint)arguments[0].AsInt : new CatalogNames(session.Catalog).FindRelation(arguments[0].AsText);
         return Datum.Bool(oid is { } found && session.Catalog.FindRelation(found) is TableDef table && session.HasPolicies(table));
     });

@@ -71,7 +71,7 @@ internal static class PrivilegeFunctions
         SqlType[][] overloads = [.. from user in (SqlType[][])[[], [N], [O]] from form in forms select (SqlType[])[.. user, .. form, T]];
         AddOverloads(name, SqlType.Bool, overloads, (arguments, context) =>
         {
-            ISessionCatalog session = context.Feature<ISessionCatalog>();
+            ISessionCatalog session = context.Definitions();
             if (session.Users is not { } users)
             {
                 return Datum.True;

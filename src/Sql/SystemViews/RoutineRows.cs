@@ -36,7 +36,7 @@ internal static class RoutineRows
     {
         AddOverloads("pg_get_triggerdef", SqlType.Text, [[SqlType.Oid_], [SqlType.Oid_, SqlType.Bool]], (arguments, context) =>
         {
-            (CatalogSnapshot catalog, uint oid) = (context.System().Catalog, arguments.Oid(0));
+            (CatalogSnapshot catalog, uint oid) = (context.Catalog(), arguments.Oid(0));
             StoredTrigger? trigger = catalog.StoredRoutines.Triggers.FirstOrDefault(one => one.Oid == oid);
             return TextOrNull(trigger is null ? null : RoutineTexts.Definition(catalog, trigger, isPretty: arguments is [_, { AsBool: true }]));
         });
@@ -46,7 +46,7 @@ internal static class RoutineRows
         foreach (string name in (string[])["pg_function_is_visible", "pg_operator_is_visible"])
         {
             Add(name, SqlType.Bool, [SqlType.Oid_], (arguments, context) =>
-                Datum.Bool(Find(arguments, context) is not { } function || context.System().Catalog.IsVisible(function)));
+                Datum.Bool(Find(arguments, context) is not { } function || context.Catalog().IsVisible(function)));
         }
 
         Add("pg_trigger_depth", SqlType.Int4, [], (_, context) => Datum.Int(context.Feature<RoutineCalls>().TriggerDepth));
@@ -73,7 +73,7 @@ internal static class RoutineRows
         }
 
         Add("pg_get_function_result", SqlType.Text, [SqlType.Oid_], OrStored(
-            (reader, stored) => RoutineTexts.Result(reader.System().Catalog, stored),
+            (reader, stored) => RoutineTexts.Result(reader.Catalog(), stored),
             (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
                 ? (function.Kind == FunctionKind.Set ? "SETOF " : "") + function.Result.DisplayName
                 : null)));
@@ -90,7 +90,7 @@ internal static class RoutineRows
     }
 
     private static RoutineDef? FindRoutine(EvaluationContext context, uint oid) =>
-        context.System().Catalog.Routines.FirstOrDefault(routine => routine.Oid == oid);
+        context.Catalog().Routines.FirstOrDefault(routine => routine.Oid == oid);
 
     private static FunctionDef? FindFunction(uint oid) =>
         FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid);
@@ -104,7 +104,7 @@ internal static class RoutineRows
             .Concat(catalog.StoredNotations.Select(one => (NotationRows.ClassOf(one), one.Oid, one.Comment)))
             .Concat(catalog.Relations.OfType<TableDef>().Concat(ViewTriggers.Tables(catalog)).SelectMany(table => table.Triggers).Select(trigger => (OfTriggers, trigger.Oid, trigger.Comment)));
 
-    private static StoredFunction? Find(ReadOnlySpan<Datum> arguments, EvaluationContext context) => context.System().Catalog.StoredRoutines.Find(arguments.Oid(0));
+    private static StoredFunction? Find(ReadOnlySpan<Datum> arguments, EvaluationContext context) => context.Catalog().StoredRoutines.Find(arguments.Oid(0));
 
     private static IEnumerable<(TableDef Table, StoredTrigger Trigger)> Triggers(SystemScan scan) =>
         scan.Tables().Concat(ViewTriggers.Tables(scan.Catalog)).SelectMany(table => table.Triggers.Select(trigger => (table, trigger)));

@@ -11,7 +11,7 @@ internal static class TypeScript
 {
     public static void Register() => AddSet("pico_type_script", [SqlType.RegClass], [("name", SqlType.Text), ("statement", SqlType.Text)], static (arguments, context) =>
     {
-        CatalogSnapshot catalog = context.System().Catalog.OfTexts;
+        CatalogSnapshot catalog = context.Catalog().OfTexts;
         var needed = new List<UserType>();
         if (catalog.FindRelation((uint)arguments[0].AsInt) is TableDef table)
         {

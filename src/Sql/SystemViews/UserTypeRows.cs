@@ -35,12 +35,12 @@ internal static class UserTypeRows
     /// <summary>pg_get_constraintdef of a domain's constraint; null for other oids.</summary>
     public static string? ConstraintText(EvaluationContext context, uint oid, bool isPretty)
     {
-        if (Checks(context.System().Catalog).FirstOrDefault(one => one.Oid == oid) is not { Domain: { } domain, Check: var check })
+        if (Checks(context.Catalog()).FirstOrDefault(one => one.Oid == oid) is not { Domain: { } domain, Check: var check })
         {
             return null;
         }
 
-        string text = Shown(context.System().Catalog, check.Text)!;
+        string text = Shown(context.Catalog(), check.Text)!;
         return Deparser.Check(check with { Text = text }, ExpressionText.TryPrintOfDomain(text, DomainType.BaseOf(domain.Type), context, isPretty));
     }
 

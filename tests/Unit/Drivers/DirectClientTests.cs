@@ -33,7 +33,7 @@ public sealed class DirectClientTests : IAsyncLifetime
         await admin.RunAsync("create table t (id int primary key, n int)");
         owners = new ScriptedOwners(places.Bench.Engine.Direct);
         var direct = new DirectStatements(owners, new SqlCounters(), places.Bench.Engine.Log);
-        client = new DirectClient(direct, spans: null, _ => default, () => wakes++);
+        client = new DirectClient(direct, spans: null, _ => default, () => wakes++) { Address = null };
     }
 
     public async ValueTask DisposeAsync()

@@ -18,7 +18,10 @@ internal static class DirectRequests
         {
             Receiver = mayStream ? new PieceSender(frames, frames.Number) : null,
             LockTicket = reader.ReadInt64(),
-            SenderId = reader.TryReadNil() ? null : (int)reader.ReadInt64(),
+            Client = new RoundClient(
+                reader.TryReadNil() ? null : (int)reader.ReadInt64(),
+                reader.ReadString() is [_, ..] address ? address : null,
+                reader.ReadBoolean()),
             Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
                 (from.ReadString(), new DirectText(from.ReadString(), ReadIds(ref from), (ulong)from.ReadInt64()))),
             Expected = (ReadIds(ref reader), reader.TryReadNil() ? null : (int)reader.ReadInt64()),
@@ -45,7 +48,9 @@ internal static class DirectRequests
         writer.WriteBinary(request.Messages.Span);
         writer.WriteBlock(request.Block);
         writer.WriteInt64(request.LockTicket);
-        writer.WriteInt64OrNil(request.SenderId);
+        writer.WriteInt64OrNil(request.Client.SenderId);
+        writer.WriteString(request.Client.Address ?? "");
+        writer.WriteBoolean(request.Client.MayHaveCursors);
         writer.WriteList(request.Prepared, static (to, statement) =>
         {
             to.WriteString(statement.Name);

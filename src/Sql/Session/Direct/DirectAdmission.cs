@@ -9,7 +9,8 @@ namespace Picodata.Sql;
 /// Gives the statements of a rented session the tables and rows that the round's ticket allows (docs/internals/direct.md).
 /// A client's own session has no such object.
 /// </summary>
-internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal) : ISpreadAccess
+internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransaction round, RoundRefusal refusal, RoundAudit audit)
+    : ISpreadAccess
 {
     private Run? running;
     private bool hasRunPlan;
@@ -30,7 +31,8 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
     public void Begin(RoundTerms terms, RoundWatch watch, SessionTransaction transaction, uint login)
     {
-        running = new Run(terms.Ticket, watch, transaction.Catalog.Catalog.Version, transaction.Users.AreWritesAudited(login));
+        bool mayWrite = audit.IsOn || !transaction.Users.AreWritesAudited(login);
+        running = new Run(terms.Ticket, watch, transaction.Catalog.Catalog.Version, mayWrite);
         mayTravel = terms.MayTravel;
         Draws.Begin(terms);
         refusal.Require(
@@ -42,6 +44,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     {
         (running, hasRunPlan, loneQuery) = (null, false, null);
         Draws.End();
+        audit.Clear();
     }
 
     /// <summary>Requires that the rights are as current as those of a statement. Without a ticket they may be of any age.</summary>
@@ -64,7 +67,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         Run run = running!.Value;
         run.Ticket?.Unseal();
         refusal.Require(plan.Keyed is not null, plan.Obstacle?.Reason ?? HomeReason.Unavailable);
-        refusal.Require(!(plan.Keyed!.Writes && run.AreWritesAudited), HomeReason.Session);
+        refusal.Require(!plan.Keyed!.Writes || run.MayWrite, HomeReason.Session);
         refusal.Require(!plan.Keyed.UsesHomeTables || run.Ticket?.Rows.IsHome == true, HomeReason.HomeTable);
 
         // A replica may get new definitions after the statement's columns were described.
@@ -183,5 +186,5 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     }
 
     /// <summary>The running round, and what the session's catalog said at its start.</summary>
-    private readonly record struct Run(IDirectTicket? Ticket, RoundWatch Watch, long CatalogVersion, bool AreWritesAudited);
+    private readonly record struct Run(IDirectTicket? Ticket, RoundWatch Watch, long CatalogVersion, bool MayWrite);
 }

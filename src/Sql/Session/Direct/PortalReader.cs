@@ -36,7 +36,7 @@ internal sealed class PortalReader(ISqlSession session, Portals portals, BlockPo
     /// <summary>A statement writes and locks all its rows when it starts. Only its volatile functions can act later.</summary>
     private static bool HasNoEffects(Portal portal) => portal switch
     {
-        { Columns: null } => false,
+        { Columns: null } or { IsCursor: true } => false,
         { Open.Plan: { } plan } => plan.Plan.IsWrite || HasOneRowAtMost(plan.Plan.Root) || !IsVolatile(plan),
         { State: PortalState.Running } => true,
         _ => portal.Statement.Planned.Plan is { Bound: BoundQuery, LockedSpaces: [] } plan && !IsVolatile(plan),

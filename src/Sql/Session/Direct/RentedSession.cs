@@ -199,7 +199,7 @@ public sealed class RentedSession
         }
 
         refusal.Require(!core.Carried!.IsInUse, HomeReason.Command);
-        refusal.Require(!parts.Control.HasDeferredWork, HomeReason.Function);
+        refusal.Require(!parts.Control.HasDeferredWork && !parts.Portals.HasCursors, HomeReason.Function);
         round.Block = carried.TryDescribe(round.Block!) ?? throw refusal.Refuse(HomeReason.Command);
         return BlockEnd.None;
     }
@@ -232,6 +232,7 @@ public sealed class RentedSession
     private async ValueTask<bool> TryKeepAsync()
     {
         core.Clock.BeginEnd();
+        core.Audit!.Record();
         if (await round.TryKeepAsync().ConfigureAwait(false) is not { } lsn)
         {
             return false;

@@ -16,8 +16,7 @@ public sealed record RoundTerms(
     /// <summary>The <see cref="Storage.Transaction.Ticket"/> of its transaction at all owners.</summary>
     public long LockTicket { get; init; }
 
-    /// <summary>The process id of the client's session. Null when that has to send the round's notifications itself.</summary>
-    public int? SenderId { get; init; }
+    public RoundClient Client { get; init; }
 
     public INotificationCourier? Courier { get; init; }
 
@@ -33,6 +32,12 @@ public sealed record RoundTerms(
     /// <summary>The client's <see cref="DirectDraws.Taken"/>, for a round that seems to ask for such a value. Else empty.</summary>
     public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
 }
+
+/// <summary>What a round knows of its client, beside the profile.</summary>
+/// <param name="SenderId">The process id of its session. Null when that has to send the round's notifications itself.</param>
+/// <param name="Address">As <see cref="SessionOptions.RemoteAddress"/>.</param>
+/// <param name="MayHaveCursors">True unless its session is known to hold no cursor.</param>
+public readonly record struct RoundClient(int? SenderId, string? Address = null, bool MayHaveCursors = false);
 
 /// <summary>What a round has left.</summary>
 /// <param name="Refusal">Not null when the round was taken back, and the home has to run it.</param>

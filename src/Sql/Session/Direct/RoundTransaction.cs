@@ -48,13 +48,15 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     public Notification[] Notifications { get; private set; } = [];
 
     /// <summary>The process id for notifications. It leaves the round to the home when that has to send them.</summary>
-    public int Sender => terms is { Courier: not null, SenderId: { } id } ? id : throw refusal.Refuse(HomeReason.Session);
+    public int Sender => terms is { Courier: not null, Client.SenderId: { } id } ? id : throw refusal.Refuse(HomeReason.Session);
 
     /// <summary>
     /// False in a block that may have to be handed over soon, which a stream would prevent: others wait for its rows, or its snapshot ends.
     /// </summary>
     public bool MayStream =>
         terms.MayStream && part is not { Transaction.KeepsView: true } && Block?.Parts.Any(other => other.HasWritten) != true;
+
+    public RoundClient Client => terms.Client;
 
     public IDirectTicket Ticket => terms.Ticket!;
 

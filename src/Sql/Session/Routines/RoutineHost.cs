@@ -30,11 +30,7 @@ internal sealed class RoutineHost(
 
     public CachedPlan PlanOf(PlannedStatement statement) => plans.PlanOf(statement);
 
-    public bool HasCursor(string name)
-    {
-        evaluation.RequireHome();
-        return portals.Contains(name);
-    }
+    public bool HasCursor(string name) => portals.Contains(name);
 
     public bool Admit(StoredFunction function, bool asksRight)
     {

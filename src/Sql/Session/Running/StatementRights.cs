@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// <summary>Checks what the user of a session may do. It asks for each statement, because users and rights change at any time.</summary>
 internal sealed class StatementRights(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, SessionIdentity identity,
-    OwnerRights ownerRights, SessionWork work) : IStatementRights
+    OwnerRights ownerRights, SessionWork work, RoundAudit? audit) : IStatementRights
 {
     private RowPolicies? reader;
 
@@ -139,10 +139,19 @@ internal sealed class StatementRights(
     {
         if (transaction.Users.AreWritesAudited(identity.LoginId))
         {
-            engine.Options.Audit?.Tell(new AuditEvent("dml", AuditSeverity.Medium, login.Name, $"user `{login.Name}` has changed rows")
+            string? address = audit is null ? login.Options.RemoteAddress : audit.Address;
+            var write = new AuditEvent("dml", AuditSeverity.Medium, login.Name, $"user `{login.Name}` has changed rows")
             {
-                Fields = [("sql", work.LastQuery), ("user", login.Name), ("remote_address", login.Options.RemoteAddress ?? "")],
-            });
+                Fields = [("sql", work.LastQuery), ("user", login.Name), ("remote_address", address ?? "")],
+            };
+            if (audit is null)
+            {
+                engine.Options.Audit?.Tell(write);
+            }
+            else
+            {
+                audit.Add(write);
+            }
         }
     }
 

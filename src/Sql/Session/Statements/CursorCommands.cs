@@ -13,12 +13,14 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class CursorCommands(
     SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, SessionPlans plans, StatementRunner runner,
-    Portals portals)
+    Portals portals, RoundTransaction? round)
 {
     /// <param name="inBody">The statement as a function keeps it; null for a client's statement.</param>
     public async ValueTask<string> DeclareAsync(
         DeclareCursorStatement declare, string sql, SqlType?[] types, Datum[] parameters, PlannedStatement? inBody = null)
     {
+        // No cursor outlasts a round, and the client's session may have one of this name.
+        evaluation.RequireHome(when: declare.IsHold || frame.Call is null || round?.Client.MayHaveCursors == true);
         if (!declare.IsHold && !transaction.IsInAnyBlock)
         {
             transaction.RequireBlock("DECLARE CURSOR");
@@ -75,12 +77,7 @@ internal sealed class CursorCommands(
 
     public string Close(string name)
     {
-        if (!portals.Contains(name))
-        {
-            throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
-        }
-
-        portals.Close(name);
+        portals.Close(portals.FindCursor(name).Name);
         return "CLOSE CURSOR";
     }
 
@@ -105,7 +102,8 @@ internal sealed class CursorCommands(
     }
 
     /// <summary>The columns that FETCH returns; null for MOVE, and when the cursor does not exist.</summary>
-    public IReadOnlyList<ResultColumn>? ColumnsOf(FetchStatement fetch) => fetch.IsMove ? null : portals.TryFind(fetch.Cursor)?.Columns;
+    public IReadOnlyList<ResultColumn>? ColumnsOf(FetchStatement fetch) =>
+        fetch.IsMove ? null : portals.TryFindCursor(fetch.Cursor)?.Columns;
 
     private CursorMove Move(Portal cursor, FetchStatement fetch)
     {

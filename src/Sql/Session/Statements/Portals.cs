@@ -1,10 +1,12 @@
 using Picodata.Core;
 using Picodata.Sql.Types;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql;
 
 /// <summary>The portals and cursors of a session, by name.</summary>
-internal sealed class Portals(SessionTransaction transaction, StatementFrame frame, SqlStripe counts, MemoryShare memory)
+internal sealed class Portals(
+    SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, SqlStripe counts, MemoryShare memory)
 {
     private readonly Dictionary<string, Portal> byName = new(StringComparer.Ordinal);
 
@@ -18,6 +20,8 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
     /// <summary>True when a client could still use a portal: it has a name, or has not run to its end.</summary>
     public bool HasUnfinished => byName.Count > (byName.GetValueOrDefault("") is { State: PortalState.Done } ? 1 : 0);
 
+    public bool HasCursors => HasUnfinished && All.Any(static portal => portal.IsCursor);
+
     public bool Contains(string name) => byName.ContainsKey(name);
 
     public Portal? TryFind(string name) => byName.GetValueOrDefault(name);
@@ -28,7 +32,22 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         : new DbException(SqlStates.InvalidCursorName, $"portal \"{name}\" does not exist"));
 
     public Portal FindCursor(string name) =>
-        byName.GetValueOrDefault(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
+        TryFindCursor(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
+
+    /// <summary>A rented session knows only the cursors that the functions of its round have opened.</summary>
+    public Portal? TryFindCursor(string name)
+    {
+        Portal? found = TryFind(name);
+        evaluation.RequireHome(when: found is not { IsCursor: true });
+        return found;
+    }
+
+    /// <inheritdoc cref="ISessionCatalog.CursorKey"/>
+    public Datum KeyOf(string cursor, TableDef table, int part)
+    {
+        Portal found = FindCursor(cursor);
+        return CursorKeys.Current(found, table, part, isHeld: found.Stamp < transaction.FirstStamp);
+    }
 
     /// <summary>Throws 53200 if the portal does not fit in the session's memory. The one unnamed portal is not counted.</summary>
     /// <param name="rows">A cursor's rows.</param>

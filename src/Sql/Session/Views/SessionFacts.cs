@@ -4,10 +4,17 @@ namespace Picodata.Sql;
 
 /// <summary>Tells functions who runs a statement, and where.</summary>
 internal sealed class SessionFacts(
-    SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionIdentity identity, StatementRights rights)
-    : ISessionFacts
+    SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionIdentity identity, StatementRights rights,
+    RoundTransaction? round) : ISessionFacts
 {
-    public int ProcessId => Connection.ProcessId;
+    public int ProcessId
+    {
+        get
+        {
+            evaluation.RequireHome();
+            return login.ProcessId;
+        }
+    }
 
     public string User => rights.Actor.Name;
 
@@ -35,15 +42,5 @@ internal sealed class SessionFacts(
         }
     }
 
-    public string? RemoteAddress => Connection.Options.RemoteAddress;
-
-    /// <summary>A rented session knows its client's user and database, but not its connection.</summary>
-    private SessionLogin Connection
-    {
-        get
-        {
-            evaluation.RequireHome();
-            return login;
-        }
-    }
+    public string? RemoteAddress => round is null ? login.Options.RemoteAddress : round.Client.Address;
 }

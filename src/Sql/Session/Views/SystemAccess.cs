@@ -26,11 +26,7 @@ internal sealed class SystemAccess(
 
     EvaluationContext ISessionCatalog.Evaluation => evaluation;
 
-    Datum ISessionCatalog.CursorKey(string cursor, TableDef table, int part)
-    {
-        Portal found = portals.FindCursor(cursor);
-        return CursorKeys.Current(found, table, part, isHeld: found.Stamp < transaction.FirstStamp);
-    }
+    Datum ISessionCatalog.CursorKey(string cursor, TableDef table, int part) => portals.KeyOf(cursor, table, part);
 
     Transaction? ISystemAccess.Transaction => transaction.Storage;
 
@@ -87,36 +83,10 @@ internal sealed class SystemAccess(
             portal.Name, portal.Statement.Text, portal.IsHold, portal.IsBinary,
             portal.IsScroll ?? CursorMove.IsScrollable(portal.Statement.Planned.Plan?.Bound as BoundQuery), portal.CreatedAt))];
 
-    string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
-    {
-        const uint relations = 1259;
-        if (classOid is NamespaceRows.SchemaCatalog or NamespaceRows.DatabaseCatalog or ExtensionRows.OfExtensions)
-        {
-            return NamespaceRows.Comment(transaction.Catalog.Catalog, classOid, objectOid);
-        }
+    string? ISessionCatalog.Comment(uint classOid, uint objectOid, int column) =>
+        ObjectComments.Of(transaction.Catalog, classOid, objectOid, column);
 
-        Relation? relation = classOid == relations ? transaction.Catalog.Catalog.FindRelation(objectOid) : null;
-        if (relation is null && UserTypeRows.Comment(transaction.Catalog.Catalog, classOid, objectOid, column) is { } ofType)
-        {
-            return ofType;
-        }
-
-        if (relation is not TableDef table)
-        {
-            return column != 0 ? null
-                : relation is SequenceDef sequence ? sequence.Notes.Comment
-                : relation is not null ? (relation as ViewDef)?.Options.Comment
-                : IndexRows.Comments(transaction.Catalog.Catalog)
-                    .FirstOrDefault(comment => comment.Class == classOid && comment.Oid == objectOid).Text;
-        }
-
-        TableExtras extras = transaction.Catalog.ExtrasOf(table.SpaceId);
-        return column == 0 ? extras.Comment
-            : column <= table.Columns.Count ? extras.ColumnComments.GetValueOrDefault(table.Columns[column - 1].Name)
-            : null;
-    }
-
-    bool ISystemAccess.HasPolicies(TableDef table) => rights.Reader.Count(table, rights.Reader.Actor);
+    bool ISessionCatalog.HasPolicies(TableDef table) => rights.Reader.Count(table, rights.Reader.Actor);
 
     bool ISystemAccess.CancelSession(int processId)
     {

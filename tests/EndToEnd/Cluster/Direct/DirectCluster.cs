@@ -42,7 +42,12 @@ public sealed class DirectCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(Door) } : plan);
+        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name switch
+        {
+            "i1" => plan with { Arguments = ["--audit", AuditOf("i1").Path] },
+            "i2" => plan with { Arguments = [.. Scraped.Listen(Door), "--audit", AuditOf("i2").Path] },
+            _ => plan,
+        });
         Processes = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 1, plans);
         await AtHomeAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await AtHomeAsync("ALTER SYSTEM SET max_prepared_transactions = 10");
@@ -58,6 +63,9 @@ public sealed class DirectCluster : IAsyncLifetime
         SELECT array_agg(s.id ORDER BY s.id) FROM sample s JOIN _pico_bucket b ON s.bucket_id BETWEEN b.bucket_id_start AND b.bucket_id_end
         WHERE b.current_replicaset_name = (SELECT replicaset_name FROM _pico_instance WHERE name = '{instance}')
         """))!;
+
+    /// <summary>i3 has no audit log.</summary>
+    internal AuditFile AuditOf(string instance) => new(directory.Sub($"{instance}.audit"));
 
     public async ValueTask DisposeAsync()
     {

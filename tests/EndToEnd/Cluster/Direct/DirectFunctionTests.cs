@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Stable functions, transition tables and questions about privileges give an owner the answers that a session gets.</summary>
+/// <summary>Stable functions, transition tables, cursors and the catalog's functions give an owner a session's answers.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class DirectFunctionTests(DirectCluster cluster)
@@ -118,6 +118,101 @@ public sealed class DirectFunctionTests(DirectCluster cluster)
         // It could be a temporary table, whose creation is not announced.
         string ofUnknown = $"SELECT has_table_privilege(1::oid, 'select') FROM {t} WHERE id = {Key}";
         Assert.Equal((DBNull.Value, false), await cluster.TellAsync(client, ofUnknown));
+    }
+
+    [Fact]
+    public async Task An_owner_describes_definitions()
+    {
+        string t = await TableWithSumAsync("");
+        await cluster.AtHomeAsync(
+            $"""
+            COMMENT ON TABLE {t} IS 'sums'; COMMENT ON COLUMN {t}.n IS 'amount'; CREATE VIEW v_{t} AS SELECT n FROM {t} WHERE n > 1;
+            CREATE INDEX i_{t} ON {t} (n) WHERE n > 0
+            """);
+        string[] calls =
+        [
+            "current_schema()", "current_schemas(true)::text", "pg_my_temp_schema()", "format_type(1043, 24)",
+            $"to_regclass('v_{t}')::text", "inet_client_addr()",
+            $"obj_description('{t}'::regclass, 'pg_class')", $"col_description('{t}'::regclass, 2)", $"pg_get_viewdef('v_{t}')",
+            $"pg_get_indexdef('i_{t}'::regclass)", $"pg_get_functiondef('sum_{t}'::regproc)", $"pg_table_is_visible('{t}'::regclass)",
+            $"row_security_active('{t}')", $"pg_relation_is_updatable('v_{t}', false)", $"pg_partition_root('{t}')::text",
+        ];
+
+        await AssertAsInSessionAsync("i3", "SELECT 1", [.. calls.Select(call => $"SELECT {call} FROM {t} WHERE id = {Key}")]);
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task An_owner_knows_the_port_of_the_client(string instance)
+    {
+        string port = $"SELECT inet_client_port() FROM {await cluster.TableAsync()} WHERE id = {Key}";
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        object? own = await RunAsync(client, "SELECT client_port FROM pg_stat_activity WHERE pid = pg_backend_pid()");
+
+        await cluster.Processes.UntilAsync("an owner tells it", async () => (own, true).Equals(await cluster.TellAsync(client, port)));
+    }
+
+    [Theory]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task A_function_uses_cursors_of_its_own(string instance)
+    {
+        string t = await TableWithCursorsAsync();
+        await AssertAsInSessionAsync(
+            instance, $"UPDATE {t} SET n = 1",
+            $"SELECT walk_{t}({Key}, {Key})",
+            $"SELECT walk_{t}({Key}, {Other})",
+            $"SELECT open_{t}({Key})",
+            "BEGIN",
+            $"SELECT walk_{t}({Other}, {cluster.HomeKey})",
+            $"SELECT walk_{t}({Key}, {Other})",
+            "COMMIT",
+            $"SELECT sum_{t}({Key}, {Other}) * 100 + sum_{t}({cluster.HomeKey}, 0)");
+    }
+
+    [Fact]
+    public async Task The_cursors_that_outlast_a_statement_are_the_sessions()
+    {
+        string t = await TableWithCursorsAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t);
+
+        Assert.Equal("c", await RunAsync(client, $"SELECT open_{t}({Key})"));
+        Assert.Equal(1, await RunAsync(client, "FETCH c"));
+        await RunAsync(client, "COMMIT; DECLARE c CURSOR WITH HOLD FOR SELECT 7");
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {t} WHERE id = {Key}");
+
+        Assert.Equal("42P03", await StateOfAsync(client, $"SELECT open_{t}({Key})"));
+        Assert.Equal(7, await RunAsync(client, $"SELECT next_{t}() FROM {t} WHERE id = {Key}"));
+    }
+
+    private async Task<string> TableWithCursorsAsync()
+    {
+        string t = await TableWithSumAsync("");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION walk_{t}(a bigint, b bigint) RETURNS int LANGUAGE plpgsql AS $$
+            DECLARE c SCROLL CURSOR FOR SELECT n FROM {t} WHERE id IN (a, b) ORDER BY id; d refcursor; x int; total int := 0;
+            BEGIN
+                OPEN c;
+                OPEN d FOR SELECT n FROM {t} WHERE id IN (a, b) FOR UPDATE;
+                LOOP
+                    FETCH d INTO x;
+                    EXIT WHEN NOT FOUND;
+                    UPDATE {t} SET n = n * 2 WHERE CURRENT OF d;
+                    total := total + x;
+                END LOOP;
+                FETCH LAST FROM c INTO x;
+                CLOSE c;
+                CLOSE d;
+                RETURN total * 100 + x;
+            END $$;
+            CREATE FUNCTION open_{t}(a bigint) RETURNS text LANGUAGE plpgsql
+            AS $$DECLARE c refcursor := 'c'; BEGIN OPEN c FOR SELECT n FROM {t} WHERE id = a; RETURN c; END$$;
+            CREATE FUNCTION next_{t}() RETURNS int LANGUAGE plpgsql
+            AS $$DECLARE c refcursor := 'c'; x int; BEGIN FETCH c INTO x; RETURN x; EXCEPTION WHEN OTHERS THEN RETURN -1; END$$
+            """);
+        return t;
     }
 
     private async Task AssertAsInSessionAsync(string instance, string reset, params string[] statements) =>
