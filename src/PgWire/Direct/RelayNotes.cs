@@ -37,6 +37,7 @@ internal static class RelayNotes
             writer.Int32((int)pending.SequenceOid);
             writer.Int64(pending.Value);
             writer.Int64(pending.RangeVersion);
+            writer.Int32(pending.Count);
         });
         WriteList(writer, block?.Settings ?? [], setting =>
         {
@@ -91,7 +92,8 @@ internal static class RelayNotes
 
         TimeSpan attempt = TimeSpan.FromMicroseconds(message.Int64());
         (uint, long)[] taken = ReadList(ref message, (ref from) => ((uint)from.Int32(), from.Int64()));
-        DrawnValue[] pending = ReadList(ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64()));
+        DrawnValue[] pending = ReadList(
+            ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64(), from.Int32()));
         BlockSetting[] settings = ReadList(ref message, (ref from) => new BlockSetting(from.CString(), from.CString(), from.Byte() != 0));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, ReadPart), from.Int32()));

@@ -75,7 +75,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
     public DirectWork Describe() => new() { Locks = Reign.Database.DirectTableLocks(), Waits = Reign.Database.DirectWaits() };
 
-    public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId)
+    public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int most = 1)
     {
         await (Begin().WaitForChanges([]) ?? Task.CompletedTask).ConfigureAwait(false);
         LeaseView view = Lease.Now;
@@ -85,7 +85,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
 
         SharedSequence sequence = sequences.GetOrAdd(sequenceId, static (id, link) => new SharedSequence(id, link), home);
-        return await sequence.NextAsync(period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
+        return await sequence.NextAsync(period, most).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
     }
 
     /// <summary>The map of a table in the copy of global rows; null when it has none. A change of it ends the period.</summary>

@@ -8,7 +8,7 @@ internal interface IHomeLink : IAsyncDisposable
     PlaceLease Lease { get; }
 
     /// <summary>Returns null when the home does not answer, or the sequence has no more values.</summary>
-    /// <param name="count">The statements that wait for a value.</param>
+    /// <param name="count">The values that statements wait for.</param>
     /// <param name="left">The rest of the last range. It is returned if it is still current.</param>
     Task<SequenceRange?> DrawAsync(int count, SequenceRange left);
 }

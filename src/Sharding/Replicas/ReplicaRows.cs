@@ -25,7 +25,7 @@ public sealed class ReplicaRows(Database database, string replicaset, Func<Cance
 
     public IDirectTicket Begin() => new Ticket(this, settled);
 
-    public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId) => default;
+    public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int most) => default;
 
     public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView) => null;
 

@@ -7,7 +7,7 @@ namespace Picodata.Sharding;
 /// <summary>
 /// The stream on which a holder of a lease draws values of sequences at the home (docs/internals/leases.md).
 ///
-/// An ASK frame has one entry for each sequence: the number of waiting statements, and what the holder has left of its range.
+/// An ASK frame has one entry for each sequence: the number of values wanted, and what the holder has left of its range.
 /// The STATE frame that answers it has that rest while it is current, and else a new range. An empty range is a refusal.
 /// A range is its sequence, first value, step, count and version.
 /// </summary>

@@ -20,9 +20,9 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
     private LeasePeriod? periodOfLeft;
     private bool isAsking;
 
-    /// <summary>Returns a range of one value; null when the home gives none.</summary>
+    /// <summary>Returns a range of at least one value and at most so many; null when the home gives none.</summary>
     /// <param name="period">The caller has found that no change is announced in it.</param>
-    public ValueTask<SequenceRange?> NextAsync(LeasePeriod period)
+    public ValueTask<SequenceRange?> NextAsync(LeasePeriod period, int most)
     {
         Waiter waiter;
         bool asks;
@@ -33,10 +33,10 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
 #endif
             if (left.Count > 0 && periodOfLeft == period)
             {
-                return new ValueTask<SequenceRange?>(TakeOne());
+                return new ValueTask<SequenceRange?>(Take(most));
             }
 
-            waiters.Enqueue(waiter = new Waiter(period));
+            waiters.Enqueue(waiter = new Waiter(period, most));
             (asks, isAsking) = (!isAsking, true);
         }
 
@@ -44,18 +44,19 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
         return new ValueTask<SequenceRange?>(waiter, 0);
     }
 
-    private SequenceRange TakeOne()
+    private SequenceRange Take(int most)
     {
-        (SequenceRange one, left) = (left with { Count = 1 }, left.Skip(1));
-        return one;
+        SequenceRange taken = left with { Count = Math.Min(most, left.Count) };
+        left = left.Skip(taken.Count);
+        return taken;
     }
 
     private async Task AskAsync()
     {
-        while (NextRequest() is (int served and > 0, SequenceRange rest))
+        while (NextRequest() is (int served and > 0, int wanted, SequenceRange rest))
         {
             LeasePeriod? period = home.Lease.Now.Period;
-            Task<SequenceRange?> asking = home.DrawAsync(served, rest);
+            Task<SequenceRange?> asking = home.DrawAsync(wanted, rest);
 
             // Without a wait this is still the first waiter's call, which others must not hold up.
             bool hasWaited = !asking.IsCompleted;
@@ -75,34 +76,38 @@ internal sealed class SharedSequence(uint sequenceId, IHomeLink home)
             (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);
             for (; served > 0 && (range is null || left.Count > 0); served--)
             {
-                shares.Add((waiters.Dequeue(), range is null ? null : TakeOne()));
+                Waiter waiter = waiters.Dequeue();
+                shares.Add((waiter, range is null ? null : Take(waiter.Most)));
             }
 
             while (left.Count > 0 && waiters.Count > 0 && waiters.Peek().Period == periodOfLeft)
             {
-                shares.Add((waiters.Dequeue(), TakeOne()));
+                Waiter waiter = waiters.Dequeue();
+                shares.Add((waiter, Take(waiter.Most)));
             }
         }
 
         return shares;
     }
 
-    private (int Served, SequenceRange Left) NextRequest()
+    private (int Served, int Wanted, SequenceRange Left) NextRequest()
     {
         lock (gate)
         {
             // Nobody takes from the rest while the home is asked about it.
             isAsking = waiters.Count > 0;
             periodOfLeft = isAsking ? null : periodOfLeft;
-            return (waiters.Count, left);
+            return (waiters.Count, (int)Math.Min(waiters.Sum(static waiter => (long)waiter.Most), SequenceRange.Longest), left);
         }
     }
 
-    private sealed class Waiter(LeasePeriod period) : IValueTaskSource<SequenceRange?>
+    private sealed class Waiter(LeasePeriod period, int most) : IValueTaskSource<SequenceRange?>
     {
         private ManualResetValueTaskSourceCore<SequenceRange?> source;
 
         public LeasePeriod Period => period;
+
+        public int Most => most;
 
         public void Answer(SequenceRange? value, bool continuesHere)
         {

@@ -17,8 +17,8 @@ public interface IDirectRows
     /// <summary>What a statement may do from now on. To be taken before it is planned.</summary>
     IDirectTicket Begin();
 
-    /// <summary>Draws one value of a sequence under a <see cref="IDirectTicket.Version"/>. Null when the home has to do that.</summary>
-    ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId);
+    /// <summary>Draws up to so many values under a <see cref="IDirectTicket.Version"/>. Null when the home has to do that.</summary>
+    ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int most = 1);
 
     /// <summary>A block for its next step; null when it is lost, or has run another number of statements.</summary>
     /// <param name="statements">Those that its client knows of; 0 begins it.</param>

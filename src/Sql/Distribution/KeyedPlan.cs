@@ -10,7 +10,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class KeyedPlan
 {
-    /// <summary>A statement that needs more values for which it <see cref="AsksOften"/> is faster at the home.</summary>
+    /// <summary>A statement that needs more round trips for its values of sequences is faster at the home.</summary>
     public const int MostDraws = 16;
 
     /// <summary>More rows are unlikely to fit into the held answer or the transaction of a direct statement.</summary>
@@ -63,6 +63,8 @@ internal sealed class KeyedPlan
     /// <summary>True when it has further calls of nextval.</summary>
     public required bool Draws { get; init; }
 
+    public required CountedDraws Counted { get; init; }
+
     /// <summary>The sequence of its only call of nextval, when nothing that can fail or wait comes before that call. Else 0.</summary>
     public required uint LeadingDraw { get; init; }
 
@@ -78,7 +80,8 @@ internal sealed class KeyedPlan
     /// <summary>Returns null for a plan that only the home can run.</summary>
     /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
-    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)
+    /// <param name="callsRoutines">It has stored functions or triggers, which may lock or draw between its rows.</param>
+    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, bool callsRoutines, CatalogSnapshot catalog, out HomeObstacle? obstacle)
     {
         RelationAccess[] accesses =
             [.. bound.AllAccesses.Where(access => access.Relation is not (ViewDef or VirtualTableDef { IsTransition: true }))];
@@ -90,7 +93,14 @@ internal sealed class KeyedPlan
         (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
         var found = new KeyedUses(drawn);
         found.AddPlan(root, accesses);
-        obstacle = root is InsertNode insert ? ObstacleOf(insert, found, catalog) : null;
+        CountedDraws? counted = null;
+        if (root is InsertNode insert)
+        {
+            int calls = found.Draws.Count + (drawn is null ? 0 : 1);
+            counted = calls == 0 || callsRoutines || found.ReadsDraws ? null : CountedDraws.Of(insert, calls, catalog);
+            obstacle = ObstacleOf(insert, counted is null ? found.Draws : [], catalog);
+        }
+
         TableDef? atHome = tables.Concat(ParentsOf(root as InsertNode, catalog)).FirstOrDefault(StaysAtHome);
         double rows = found.Unkeyed is [] ? 0
             : found.Writes.SelectMany(write => write.Children).Append(root).Max(node => node.Estimate.Rows);
@@ -119,6 +129,7 @@ internal sealed class KeyedPlan
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
             SequenceOid = SequenceOf(drawn),
             Draws = found.Draws.Count > 0 || drawsRowIds,
+            Counted = counted ?? CountedDraws.None,
             LeadingDraw = found.Draws.Count == 1 && drawn is null && !drawsRowIds ? LeadingDrawOf(root) : 0,
             KeepsKeys = found.Uses.Count > 0 && !isWide
                 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
@@ -211,8 +222,23 @@ internal sealed class KeyedPlan
         }
     }
 
-    private static HomeObstacle? ObstacleOf(InsertNode insert, KeyedUses found, CatalogSnapshot catalog) =>
-        found.Draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
+    /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
+    public static uint SequenceOf(BoundExpression? value)
+    {
+        StackGuard.Check();
+        return value switch
+        {
+            BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } oid] } =>
+                (uint)oid.Value.AsInt,
+            BoundRelabel relabel => SequenceOf(relabel.Operand),
+            BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
+            _ => 0,
+        };
+    }
+
+    /// <param name="draws">Its calls of nextval that draw one value at a time.</param>
+    private static HomeObstacle? ObstacleOf(InsertNode insert, List<BoundExpression> draws, CatalogSnapshot catalog) =>
+        draws.Exists(call => AsksOften(catalog.FindRelation(SequenceOf(call)) as SequenceDef))
         && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws })
             ? new HomeObstacle(HomeReason.Function, insert.Table)
             : ParentsOf(insert, catalog).Where(parent => !(IsCopied(parent) || StaysAtHome(parent) || parent.Spread is not null))
@@ -230,20 +256,6 @@ internal sealed class KeyedPlan
     private static uint LeadingDrawOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
         ? SequenceOf(insert.Values.FirstOrDefault(value => Conditions.Bare(value) is not (BoundConstant or BoundParameter)))
         : 0;
-
-    /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
-    private static uint SequenceOf(BoundExpression? value)
-    {
-        StackGuard.Check();
-        return value switch
-        {
-            BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } oid] } =>
-                (uint)oid.Value.AsInt,
-            BoundRelabel relabel => SequenceOf(relabel.Operand),
-            BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
-            _ => 0,
-        };
-    }
 
     private static bool KeepsKey(WriteNode write, KeyedUses found)
     {

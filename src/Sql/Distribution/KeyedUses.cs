@@ -33,6 +33,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>The plan's further calls of nextval.</summary>
     public List<BoundExpression> Draws { get; } = [];
 
+    /// <summary>True when the plan calls currval or lastval.</summary>
+    public bool ReadsDraws { get; private set; }
+
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
 
@@ -117,6 +120,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
                 Draws.Add(step);
             }
 
+            ReadsDraws |= step is BoundCall { Function.Name: "currval" or "lastval" };
             MayUseSession |= step is BoundCall call && SessionUse.MayComeFrom(call);
             return step is SubPlanExpression inner && !Add(inner, row);
         });

@@ -7,6 +7,14 @@ namespace Picodata.Sql.Functions;
 /// <summary>Sequences as SQL functions reach them; implemented by the session (currval and lastval are per session).</summary>
 public interface ISequenceAccess
 {
+    /// <summary>True when the running INSERT or COPY should call <see cref="ExpectRows"/> before it computes its first row.</summary>
+    bool WantsRowCount => false;
+
+    /// <summary>Lets the values for so many new rows be drawn in one round trip (docs/internals/leases.md#sequences).</summary>
+    void ExpectRows(int count)
+    {
+    }
+
     /// <summary>nextval: 42P01 for an unknown sequence, 42809 when the relation is none, 2200H at its end.</summary>
     long NextValue(uint sequenceOid);
 

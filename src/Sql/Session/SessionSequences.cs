@@ -61,6 +61,10 @@ internal sealed class SessionSequences(
     /// <summary>Throws what <c>nextval</c> would throw before it draws.</summary>
     public SequenceDef FindToDraw(uint sequenceOid) => Find(sequenceOid, AccessCommand.NextValue);
 
+    public bool WantsRowCount => direct is { WantsRowCount: true };
+
+    public void ExpectRows(int count) => direct?.ExpectRows(count);
+
     public long NextValue(uint sequenceOid) => Draw(FindToDraw(sequenceOid));
 
     public long? NextRowId(uint sequenceOid) => Find(sequenceOid) is { IsRowId: true } sequence ? Draw(sequence) : null;
@@ -145,9 +149,12 @@ internal sealed class SessionSequences(
             return null;
         }
 
-        all.Remove(next);
-        var range = new SequenceRange(sequence.SequenceId, next.Value, sequence.Increment, own.Count, next.RangeVersion);
-        return sequence.Cache > 1 || transaction.Storage!.PeekSequence(sequence.SequenceId).Value == range.Skip(own.Count - 1).Next
+        int at = all.IndexOf(next), count = own.Sum(value => value.Count);
+        all[at] = next with { Count = next.Count - 1 };
+        all.RemoveAll(value => value.Count == 0);
+        SequenceRange range = new SequenceRange(sequence.SequenceId, next.Value, sequence.Increment, 1, next.RangeVersion)
+            .Skip(1 - next.Count);
+        return sequence.Cache > 1 || transaction.Storage!.PeekSequence(sequence.SequenceId).Value == range.Skip(count - 1).Next
             ? range with { Count = 1 }
             : null;
     }

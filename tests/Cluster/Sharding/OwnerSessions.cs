@@ -33,11 +33,13 @@ internal sealed class OwnerSessions(Database database, Func<IDirectRows?> direct
     public IDirectTicket Begin() => direct()!.Begin();
 
     /// <summary>Returns null when the home has to draw the value.</summary>
-    public async Task<long?> DrawAsync(uint sequence)
+    public async Task<long?> DrawAsync(uint sequence) => (await DrawAsync(sequence, 1))?.Next;
+
+    public async Task<SequenceRange?> DrawAsync(uint sequence, int most)
     {
-        long? value = null;
-        await InSessionAsync(async rows => (value = (await rows.DrawAsync(sequence))?.Value.Next) is not null);
-        return value;
+        SequenceRange? values = null;
+        await InSessionAsync(async rows => (values = (await rows.DrawAsync(sequence, most))?.Value) is not null);
+        return values;
     }
 
     /// <summary>False: nothing has happened. 40003 when the end of the commit is not known.</summary>

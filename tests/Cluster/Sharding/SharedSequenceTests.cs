@@ -9,8 +9,10 @@ namespace Picodata.ClusterUnit.Sharding;
 [Collection(nameof(Picodata.ClusterUnit.Replication))]
 public sealed class SharedSequenceTests
 {
-    [Fact]
-    public async Task Those_who_come_during_a_request_share_the_next_one()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(50)]
+    public async Task Those_who_come_during_a_request_share_the_next_one(int values)
     {
         (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync();
         await using (bank)
@@ -22,11 +24,12 @@ public sealed class SharedSequenceTests
             Task<long?> first = sequences.DrawAsync(east.Direct, Ordered);
             await asked.Task;
 
-            Task<long?>[] later = [.. Enumerable.Range(0, 10).Select(_ => sequences.DrawAsync(east.Direct, Ordered))];
+            Task<long?>[] later = [.. Enumerable.Range(0, 10).Select(_ => sequences.DrawAsync(east.Direct, Ordered, values))];
             answer.SetResult();
 
-            Assert.Equal(Enumerable.Range(1, 11).Select(value => (long?)value), await Task.WhenAll([first, .. later]));
+            Assert.Equal([1, .. Enumerable.Range(0, 10).Select(i => 2 + (i * values))], await Task.WhenAll([first, .. later]));
             Assert.Equal(2, requests);
+            Assert.Equal(2 + (10 * values), await sequences.DrawAsync(east.Direct, Ordered));
         }
     }
 

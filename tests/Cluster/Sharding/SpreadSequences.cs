@@ -53,7 +53,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
         {
             await (setsAhead && chance.Next(DrawsForOneSet) == 0
                 ? SetAheadAsync()
-                : DrawAsync(bank.DirectAt(bank.AnyOwner(chance)), chance.Next(2) == 0 ? Ordered : Cached));
+                : DrawAsync(bank.DirectAt(bank.AnyOwner(chance)), chance.Next(2) == 0 ? Ordered : Cached, Math.Max(1, chance.Next(-80, 40))));
             await Surroundings.DelayAsync(chance.Next(3));
         }
     }
@@ -76,22 +76,26 @@ internal sealed class SpreadSequences(SpreadBank bank)
         Volatile.Write(ref floors[Cached], floor);
     }
 
-    /// <summary>Returns null when the owner leaves the draw to the home.</summary>
-    public async Task<long?> DrawAsync(OwnerSessions place, uint sequence)
+    /// <summary>Returns the first value, or null when the owner leaves the draw to the home.</summary>
+    public async Task<long?> DrawAsync(OwnerSessions place, uint sequence, int most = 1)
     {
         long floor = Volatile.Read(ref floors[sequence]);
-        if (await place.DrawAsync(sequence) is not { } value)
+        if (await place.DrawAsync(sequence, most) is not { Next: var first, Count: var count })
         {
             return null;
         }
 
         lock (gate)
         {
-            Assert.True(given.Add((sequence, value)), $"sequence {sequence} has given {value} twice");
-            Assert.True(value > floor, $"sequence {sequence} has given {value} after {floor}");
-            floors[Ordered] = Math.Max(floors[Ordered], sequence == Ordered ? value : 0);
+            Assert.InRange(count, 1, most);
+            Assert.True(first > floor, $"sequence {sequence} has given {first} after {floor}");
+            for (long value = first; value < first + count; value++)
+            {
+                Assert.True(given.Add((sequence, value)), $"sequence {sequence} has given {value} twice");
+                floors[Ordered] = Math.Max(floors[Ordered], sequence == Ordered ? value : 0);
+            }
         }
 
-        return value;
+        return first;
     }
 }

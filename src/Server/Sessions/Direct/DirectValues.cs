@@ -30,7 +30,8 @@ internal static class DirectValues
     }
 
     public static DrawnValue[] ReadDrawn(ref MsgPackReader reader) =>
-        ReadList(ref reader, static (ref from) => new DrawnValue(from.ReadUInt32(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64()));
+        ReadList(ref reader, static (ref from) =>
+            new DrawnValue(from.ReadUInt32(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), (int)from.ReadInt64()));
 
     public static void WriteDrawn(this MsgPackWriter writer, DrawnValue[] values) =>
         writer.WriteList(values, static (to, drawn) =>
@@ -39,6 +40,7 @@ internal static class DirectValues
             to.WriteInt64(drawn.Value);
             to.WriteInt64(drawn.LeaseVersion);
             to.WriteInt64(drawn.RangeVersion);
+            to.WriteInt64(drawn.Count);
         });
 
     public static Notification[] ReadNotifications(ref MsgPackReader reader) =>

@@ -138,8 +138,10 @@ internal sealed class CopyCommand(
         }
 
         rights.AuditWrite();
-        var run = new CopyRun(runner, transaction, new CopyInput(copy, form, table, ordinals, settings.Types), plan)
+        CopyInput NewInput() => new(copy, form, table, ordinals, settings.Types);
+        var run = new CopyRun(runner, transaction, NewInput(), plan)
         {
+            Counter = copy.Where is null && evaluation.Sequences is { WantsRowCount: true } sequences ? (NewInput(), sequences) : null,
             Filter = copy.Where is null ? null : new CopyFilter(copy.Where, (BoundInsert)plan.Bound, plan.Catalog.Catalog, evaluation),
             Triggers = table.Triggers.Count == 0 ? null : new PendingTriggers(evaluation, runner.Memory),
         };

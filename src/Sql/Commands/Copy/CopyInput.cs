@@ -63,6 +63,40 @@ internal sealed class CopyInput(CopyStatement copy, CopySettings form, TableDef 
         return true;
     }
 
+    /// <summary>Reads all data, and returns the number of rows before its end or its first malformed line.</summary>
+    public int CountRows(IEnumerable<ReadOnlyMemory<byte>> pieces)
+    {
+        int count = 0;
+        try
+        {
+            foreach (ReadOnlyMemory<byte> piece in pieces.TakeWhile(_ => !IsFinished))
+            {
+                Append(piece.Span);
+                CountArrived();
+            }
+
+            if (!IsFinished)
+            {
+                Complete();
+                CountArrived();
+            }
+        }
+        catch (DbException)
+        {
+            // The COPY raises the error when it reaches that line.
+        }
+
+        return count;
+
+        void CountArrived()
+        {
+            while (reader.TryReadRow(row))
+            {
+                count++;
+            }
+        }
+    }
+
     public void CheckHeader()
     {
         if (headerIsChecked || form.Options.Header != CopyHeader.Match || reader is not CopyLineReader { HeaderRow: { } header })

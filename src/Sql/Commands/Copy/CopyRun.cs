@@ -1,6 +1,7 @@
 using System.Globalization;
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql.Commands;
@@ -20,14 +21,29 @@ internal sealed class CopyRun(IStatementRunner runner, ICommandTransaction trans
     /// <summary>The pending triggers of all batches: for triggers, the whole COPY is one statement.</summary>
     public PendingTriggers? Triggers { get; init; }
 
+    /// <summary>A second reader of the data, if its rows have to be counted first. All of it must have arrived.</summary>
+    public (CopyInput Input, ISequenceAccess Sequences)? Counter { get; init; }
+
     /// <summary>The key changes of all batches: a parent row may come after its child.</summary>
     public KeyChanges? KeyChanges => ofBatch?.KeyChanges;
 
     public async ValueTask<string> RunAsync(ICommandOutput output)
     {
+        Queue<ReadOnlyMemory<byte>>? ahead = null;
+        if (Counter is var (counted, sequences))
+        {
+            for (ahead = []; await runner.ReadAsync(output) is { IsEmpty: false } piece;)
+            {
+                ahead.Enqueue(piece);
+            }
+
+            sequences.ExpectRows(counted.CountRows(ahead));
+            ahead.Enqueue(default);
+        }
+
         while (true)
         {
-            ReadOnlyMemory<byte> piece = await runner.ReadAsync(output);
+            ReadOnlyMemory<byte> piece = ahead is null ? await runner.ReadAsync(output) : ahead.Dequeue();
             if (piece.IsEmpty)
             {
                 break;

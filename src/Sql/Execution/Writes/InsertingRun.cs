@@ -73,7 +73,10 @@ internal abstract class InsertingRun : WriteRun
 
     private Task? AddAll(CompiledNode from)
     {
-        using RowSource rows = from.Open(Context);
+        using RowSource opened = from.Open(Context);
+        using CountedRows? counted =
+            Context is { CallsRoutines: false, Evaluation.Sequences.WantsRowCount: true } ? new CountedRows(opened, Context) : null;
+        RowSource rows = counted ?? opened;
         while (rows.MoveNext())
         {
             Context.CheckCancelled();

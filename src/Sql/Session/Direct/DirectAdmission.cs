@@ -85,7 +85,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         }
 
         hasRunPlan = true;
-        Draws.BeginStatement();
+        Draws.BeginStatement(plan.Keyed.Counted);
     }
 
     /// <summary>Call this when a plan has begun at all places. A long query is not repeated for changes that it cannot see.</summary>

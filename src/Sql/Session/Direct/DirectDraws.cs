@@ -3,7 +3,8 @@ namespace Picodata.Sql;
 /// <summary>A value of a sequence that was drawn for a direct statement.</summary>
 /// <param name="LeaseVersion">An owner uses it only under this <see cref="IDirectTicket.Version"/>.</param>
 /// <param name="RangeVersion">The home uses it only while the sequence has this <see cref="Storage.SequenceRange.Version"/>.</param>
-public readonly record struct DrawnValue(uint SequenceOid, long Value, long LeaseVersion = 0, long RangeVersion = 0);
+/// <param name="Count">It is the last of so many consecutive values.</param>
+public readonly record struct DrawnValue(uint SequenceOid, long Value, long LeaseVersion = 0, long RangeVersion = 0, int Count = 1);
 
 /// <summary>
 /// What a client's direct statements have drawn from sequences, and its session has not heard of (docs/internals/direct.md).

@@ -1,4 +1,5 @@
 using Picodata.Sql.Functions;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -8,7 +9,13 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     /// <summary>The reply carries so many values, so that a repetition at the home leaves no gap.</summary>
     private const int MostListed = 1024;
 
+    /// <summary>By sequence: the unused values that were drawn together, and the number that the statement still needs.</summary>
+    private readonly Dictionary<uint, (SequenceRange Left, int Needed)> many = [];
+
     private IDirectRows? rows;
+
+    /// <summary>The running statement's <see cref="CountedDraws.OfEachRow"/>.</summary>
+    private uint[] ofEachRow = [];
 
     /// <summary>A value that was drawn before its call of nextval.</summary>
     private DrawnValue? ahead;
@@ -19,20 +26,31 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     /// <summary>The values that the round has drawn here, whatever its outcome. It always has the last one of each sequence.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
+    /// <inheritdoc cref="ISequenceAccess.WantsRowCount"/>
+    public bool WantsRowCount => ofEachRow.Length > 0;
+
     /// <summary>Returns null when the home gives no value.</summary>
-    public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>
-        await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
-            ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
+    public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence, int most = 1) =>
+        await rows.DrawAsync(sequence.SequenceId, most).ConfigureAwait(false) is var (range, version)
+            ? new DrawnValue(sequence.Oid, range.Skip(range.Count - 1).Next, version, range.Version, range.Count)
             : null;
 
     public void Begin(RoundTerms terms) => (rows, ahead, tripsLeft) = (terms.Ticket?.Rows, terms.Drawn, KeyedPlan.MostDraws);
 
     /// <summary>Also for a statement of a function, because each of these would cost round trips at the home too.</summary>
-    public void BeginStatement() => tripsLeft = KeyedPlan.MostDraws;
+    public void BeginStatement(CountedDraws counted)
+    {
+        (tripsLeft, ofEachRow) = (KeyedPlan.MostDraws, counted.OfEachRow);
+        Expect(counted.Listed, times: 1);
+    }
+
+    /// <inheritdoc cref="ISequenceAccess.ExpectRows"/>
+    public void ExpectRows(int count) => Expect(ofEachRow, count);
 
     public void End()
     {
-        (rows, ahead) = (null, null);
+        (rows, ahead, ofEachRow) = (null, null, []);
+        many.Clear();
         Drawn.Clear();
     }
 
@@ -48,16 +66,45 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
             return key.Value;
         }
 
-        return DrawNextAsync(sequence).AsTask().GetAwaiter().GetResult().Value;
+        (SequenceRange left, int needed) = many.GetValueOrDefault(sequence.Oid);
+        if (left.Count == 0)
+        {
+            // A statement that fails loses all that it has drawn, so a small one draws as a session does.
+            DrawnValue last = DrawNextAsync(sequence, needed > KeyedPlan.MostDraws ? needed : 1).AsTask().GetAwaiter().GetResult();
+            left = new SequenceRange(sequence.SequenceId, last.Value, sequence.Increment, 1, last.RangeVersion).Skip(1 - last.Count);
+        }
+
+        if (many.ContainsKey(sequence.Oid))
+        {
+            many[sequence.Oid] = (left.Skip(1), needed - 1);
+        }
+
+        return left.Next;
     }
 
     /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
-    public async ValueTask DrawAheadAsync(SequenceDef sequence) => ahead = await DrawNextAsync(sequence).ConfigureAwait(false);
+    public async ValueTask DrawAheadAsync(SequenceDef sequence) => ahead = await DrawNextAsync(sequence, 1).ConfigureAwait(false);
 
-    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence)
+    /// <summary>Replaces what was expected. Unused values stay, because a statement runs again after it has waited for a lock.</summary>
+    /// <param name="calls">The sequence of each call.</param>
+    private void Expect(uint[] calls, int times)
+    {
+        foreach (uint oid in many.Count == 0 ? [] : (uint[])[.. many.Keys])
+        {
+            many[oid] = (many[oid].Left, 0);
+        }
+
+        foreach (uint oid in calls)
+        {
+            (SequenceRange left, int needed) = many.GetValueOrDefault(oid);
+            many[oid] = (left, needed + times);
+        }
+    }
+
+    private async ValueTask<DrawnValue> DrawNextAsync(SequenceDef sequence, int most)
     {
         DrawnValue? value = rows is not null && (!KeyedPlan.AsksOften(sequence) || tripsLeft-- > 0)
-            ? await DrawAsync(rows, sequence).ConfigureAwait(false)
+            ? await DrawAsync(rows, sequence, most).ConfigureAwait(false)
             : null;
         evaluation.RequireHome(when: value is null);
         if (Drawn.Count >= MostListed)

@@ -288,18 +288,18 @@ internal sealed class SessionPlans(
         // Most direct statements read one replicaset's rows, so they are first planned as if there were no others.
         bool findsKeys = engine.IsStandby || transaction.IsDirect || (!isOfKey && variables is null);
         bool isWide = !transaction.IsDirect && engine.Options.Shards is not null;
+        bool callsRoutines = binder.Uses.Called.Count > 0
+            || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         HomeObstacle? obstacle = null;
         (Planner planner, PlanNode whole) = Plan(bound, isWide);
-        KeyedPlan? keyed = findsKeys ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null;
+        KeyedPlan? keyed = findsKeys ? KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle) : null;
         if (transaction.IsDirect && keyed is { IsWide: true })
         {
             (planner, whole) = Plan(bound, isWide = true);
-            keyed = KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle);
+            keyed = KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle);
         }
 
         PlanNode root = isWide ? spread.Distribute(whole, bound, catalog.Catalog) : whole;
-        bool callsRoutines = binder.Uses.Called.Count > 0
-            || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
         return new CachedPlan
         {

@@ -464,7 +464,7 @@ internal sealed class StatementRunner(
         var context = new ExecutionContext(current, evaluation, frame.Memory) { Virtual = VirtualContext(plan.Catalog, current) };
         if (spread.Access is not null)
         {
-            // The rows may have any keys. Without one, only a placed table counts as being here.
+            // The rows may have any keys. They count as being here only in a placed table, or by a key with a constant default.
             Datum[] unknown = new Datum[plan.ParameterTypes.Count];
             await spread.FixMomentAsync().ConfigureAwait(false);
             while ((locks.LockRelations(current, plan)

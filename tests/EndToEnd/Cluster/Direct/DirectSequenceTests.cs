@@ -87,6 +87,8 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
 
     [Theory]
     [InlineData(100, "INSERT INTO {t} (k) SELECT {key} FROM generate_series(1, 3000)", 3000)]
+    [InlineData(1, "INSERT INTO {t} (k) SELECT {key} FROM generate_series(1, 3000)", 3000)]
+    [InlineData(5, "INSERT INTO {t} (k) SELECT {key} FROM generate_series(1, 3000)", 3000)]
     [InlineData(1, "DO $$ BEGIN FOR i IN 1..40 LOOP INSERT INTO {t} (k) VALUES ({key}); END LOOP; END $$", 40)]
     public async Task Many_values_are_drawn_without_the_session(int cache, string sql, long count)
     {

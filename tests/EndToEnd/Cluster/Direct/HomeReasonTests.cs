@@ -61,7 +61,8 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
     [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
     [InlineData("INSERT INTO n_{t} VALUES ({key}, 1)", "only the home has \"u_{t}\"")]
-    [InlineData("INSERT INTO n_{t} (id) SELECT generate_series(1, 99)", "it draws from a sequence for many rows of table \"n_{t}\"")]
+    [InlineData("INSERT INTO n_{t} SELECT g, nextval('n_{t}_n_seq') / 2 FROM generate_series(1, 99) g",
+        "it draws from a sequence for many rows of table \"n_{t}\"")]
     public async Task EXPLAIN_names_the_table_that_needs_the_home(string sql, string? cause)
     {
         string t = await TablesAsync();

@@ -50,7 +50,7 @@ internal sealed class OpenTicket : IDirectTicket, IDirectRows
 
     public IDirectTicket Begin() => this;
 
-    public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId) => default;
+    public ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int most) => default;
 
     public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost, bool keepsView) => null;
 }
