@@ -81,7 +81,8 @@ internal sealed class KeyedPlan
     /// <param name="obstacle">Why it needs the home. With a result: why it is likely to.</param>
     /// <param name="root">As the planner has made it, without fragments.</param>
     /// <param name="callsRoutines">It has stored functions or triggers, which may lock or draw between its rows.</param>
-    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, bool callsRoutines, CatalogSnapshot catalog, out HomeObstacle? obstacle)
+    public static KeyedPlan? Of(
+        BoundStatement bound, PlanNode root, bool callsRoutines, CatalogSnapshot catalog, out HomeObstacle? obstacle)
     {
         RelationAccess[] accesses =
             [.. bound.AllAccesses.Where(access => access.Relation is not (ViewDef or VirtualTableDef { IsTransition: true }))];

@@ -152,8 +152,7 @@ internal sealed class SessionSequences(
         int at = all.IndexOf(next), count = own.Sum(value => value.Count);
         all[at] = next with { Count = next.Count - 1 };
         all.RemoveAll(value => value.Count == 0);
-        SequenceRange range = new SequenceRange(sequence.SequenceId, next.Value, sequence.Increment, 1, next.RangeVersion)
-            .Skip(1 - next.Count);
+        var range = new SequenceRange(sequence.SequenceId, next.FirstBy(sequence.Increment), sequence.Increment, count, next.RangeVersion);
         return sequence.Cache > 1 || transaction.Storage!.PeekSequence(sequence.SequenceId).Value == range.Skip(count - 1).Next
             ? range with { Count = 1 }
             : null;

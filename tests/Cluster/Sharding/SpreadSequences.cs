@@ -53,7 +53,8 @@ internal sealed class SpreadSequences(SpreadBank bank)
         {
             await (setsAhead && chance.Next(DrawsForOneSet) == 0
                 ? SetAheadAsync()
-                : DrawAsync(bank.DirectAt(bank.AnyOwner(chance)), chance.Next(2) == 0 ? Ordered : Cached, Math.Max(1, chance.Next(-80, 40))));
+                : DrawAsync(
+                    bank.DirectAt(bank.AnyOwner(chance)), chance.Next(2) == 0 ? Ordered : Cached, Math.Max(1, chance.Next(-80, 40))));
             await Surroundings.DelayAsync(chance.Next(3));
         }
     }

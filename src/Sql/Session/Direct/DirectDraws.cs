@@ -4,7 +4,11 @@ namespace Picodata.Sql;
 /// <param name="LeaseVersion">An owner uses it only under this <see cref="IDirectTicket.Version"/>.</param>
 /// <param name="RangeVersion">The home uses it only while the sequence has this <see cref="Storage.SequenceRange.Version"/>.</param>
 /// <param name="Count">It is the last of so many consecutive values.</param>
-public readonly record struct DrawnValue(uint SequenceOid, long Value, long LeaseVersion = 0, long RangeVersion = 0, int Count = 1);
+public readonly record struct DrawnValue(uint SequenceOid, long Value, long LeaseVersion = 0, long RangeVersion = 0, int Count = 1)
+{
+    /// <param name="step">The sequence's increment.</param>
+    public long FirstBy(long step) => unchecked(Value - (step * (Count - 1)));
+}
 
 /// <summary>
 /// What a client's direct statements have drawn from sequences, and its session has not heard of (docs/internals/direct.md).

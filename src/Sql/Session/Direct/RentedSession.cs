@@ -106,7 +106,7 @@ public sealed class RentedSession
         }
 
         // Another run here would draw new values and leave a gap, and one that has waited for a lock would lose its turn again.
-        return admission.Draws.Drawn.Count > 0 ? outcome with { Drawn = [.. admission.Draws.Drawn] }
+        return admission.Draws.Drawn.Count > 0 ? outcome with { Drawn = admission.Draws.ForReply(isRepeated: outcome.Refusal is not null) }
             : outcome.Refusal == HomeReason.Unavailable && !watch.HasWaited && terms.Ticket is { IsOvertaken: true } overtaken
                 ? outcome with { Owner = overtaken.Rows.Replicaset }
             : outcome;

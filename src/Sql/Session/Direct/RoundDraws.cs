@@ -1,16 +1,15 @@
 using Picodata.Sql.Functions;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>Draws the values of sequences for the round of a rented session (docs/internals/leases.md#sequences).</summary>
 internal sealed class RoundDraws(EvaluationContext evaluation)
 {
-    /// <summary>The reply carries so many values, so that a repetition at the home leaves no gap.</summary>
+    /// <summary>The reply carries so many runs of values, so that a repetition at the home leaves no gap.</summary>
     private const int MostListed = 1024;
 
     /// <summary>By sequence: the unused values that were drawn together, and the number that the statement still needs.</summary>
-    private readonly Dictionary<uint, (SequenceRange Left, int Needed)> many = [];
+    private readonly Dictionary<uint, (DrawnValue Left, int Needed)> many = [];
 
     private IDirectRows? rows;
 
@@ -23,7 +22,7 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     /// <summary>How many more values the running statement may draw that cost a round trip each.</summary>
     private int tripsLeft;
 
-    /// <summary>The values that the round has drawn here, whatever its outcome. It always has the last one of each sequence.</summary>
+    /// <summary>The values that the round has used here, whatever its outcome. The last ones of all sequences are in order.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
     /// <inheritdoc cref="ISequenceAccess.WantsRowCount"/>
@@ -66,38 +65,36 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
             return key.Value;
         }
 
-        (SequenceRange left, int needed) = many.GetValueOrDefault(sequence.Oid);
-        if (left.Count == 0)
+        bool isExpected = many.TryGetValue(sequence.Oid, out (DrawnValue Left, int Needed) own);
+
+        // A statement that fails loses all that it has drawn, so a small one draws as a session does.
+        DrawnValue left = own.Left.Count > 0
+            ? own.Left
+            : DrawNextAsync(sequence, own.Needed > KeyedPlan.MostDraws ? own.Needed : 1).AsTask().GetAwaiter().GetResult();
+        if (isExpected)
         {
-            // A statement that fails loses all that it has drawn, so a small one draws as a session does.
-            DrawnValue last = DrawNextAsync(sequence, needed > KeyedPlan.MostDraws ? needed : 1).AsTask().GetAwaiter().GetResult();
-            left = new SequenceRange(sequence.SequenceId, last.Value, sequence.Increment, 1, last.RangeVersion).Skip(1 - last.Count);
+            many[sequence.Oid] = (left with { Count = left.Count - 1 }, own.Needed - 1);
         }
 
-        if (many.ContainsKey(sequence.Oid))
-        {
-            many[sequence.Oid] = (left.Skip(1), needed - 1);
-        }
-
-        return left.Next;
+        return Use(left with { Value = left.FirstBy(sequence.Increment), Count = 1 }, sequence).Value;
     }
 
     /// <summary>Draws the value that the next <see cref="Draw"/> returns, without blocking a thread.</summary>
-    public async ValueTask DrawAheadAsync(SequenceDef sequence) => ahead = await DrawNextAsync(sequence, 1).ConfigureAwait(false);
+    public async ValueTask DrawAheadAsync(SequenceDef sequence) =>
+        ahead = Use(await DrawNextAsync(sequence, 1).ConfigureAwait(false), sequence);
 
-    /// <summary>Replaces what was expected. Unused values stay, because a statement runs again after it has waited for a lock.</summary>
+    /// <param name="isRepeated">The round was taken back, so its repetition also gets the values that it has not reached.</param>
+    public DrawnValue[] ForReply(bool isRepeated) =>
+        isRepeated ? [.. Drawn, .. many.Values.Select(own => own.Left).Where(left => left.Count > 0)] : [.. Drawn];
+
+    /// <summary>Drops unused values. A statement may have waited for a lock since, and would store them after higher ones.</summary>
     /// <param name="calls">The sequence of each call.</param>
     private void Expect(uint[] calls, int times)
     {
-        foreach (uint oid in many.Count == 0 ? [] : (uint[])[.. many.Keys])
-        {
-            many[oid] = (many[oid].Left, 0);
-        }
-
+        many.Clear();
         foreach (uint oid in calls)
         {
-            (SequenceRange left, int needed) = many.GetValueOrDefault(oid);
-            many[oid] = (left, needed + times);
+            many[oid] = (default, many.GetValueOrDefault(oid).Needed + times);
         }
     }
 
@@ -106,8 +103,25 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
         DrawnValue? value = rows is not null && (!KeyedPlan.AsksOften(sequence) || tripsLeft-- > 0)
             ? await DrawAsync(rows, sequence, most).ConfigureAwait(false)
             : null;
-        evaluation.RequireHome(when: value is null);
-        if (Drawn.Count >= MostListed)
+        return value ?? throw evaluation.LeaveToHome();
+    }
+
+    /// <summary>Puts a value at the end of <see cref="Drawn"/>, together with the run that it continues.</summary>
+    private DrawnValue Use(DrawnValue one, SequenceDef sequence)
+    {
+        int at = Drawn.Count - 1;
+        while (at >= 0 && Drawn[at].SequenceOid != one.SequenceOid)
+        {
+            at--;
+        }
+
+        int before = 0;
+        if (at >= 0 && Drawn[at] with { Count = 1 } == one with { Value = unchecked(one.Value - sequence.Increment) })
+        {
+            before = Drawn[at].Count;
+            Drawn.RemoveAt(at);
+        }
+        else if (Drawn.Count >= MostListed)
         {
             DrawnValue[] last = [.. Drawn.AsEnumerable().Reverse().DistinctBy(drawn => drawn.SequenceOid).Reverse()];
             evaluation.RequireHome(when: last.Length == Drawn.Count);
@@ -115,7 +129,7 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
             Drawn.AddRange(last);
         }
 
-        Drawn.Add(value!.Value);
-        return value.Value;
+        Drawn.Add(one with { Count = before + 1 });
+        return one;
     }
 }

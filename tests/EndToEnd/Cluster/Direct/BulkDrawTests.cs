@@ -50,6 +50,45 @@ public sealed class BulkDrawTests(DirectCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Currval_and_lastval_are_the_values_of_the_last_row()
+    {
+        string[] statements =
+        [
+            $"INSERT INTO {s}.p (n) VALUES (1)",
+            $"""
+            DO 'BEGIN INSERT INTO {s}.p (n) SELECT generate_series(1, 99);
+                EXCEPTION WHEN unique_violation THEN INSERT INTO {s}.p (n) SELECT generate_series(2, 3); END'
+            """,
+            $"SELECT id = currval('{s}.p_id_seq') FROM {s}.p WHERE n = 3",
+            $"INSERT INTO {s}.q (n) SELECT generate_series(1, 20)",
+            $"SELECT max(id) = lastval() FROM {s}.q",
+        ];
+        await cluster.AtHomeAsync(
+            $"CREATE TABLE {s}.q (n int, cached int GENERATED ALWAYS AS IDENTITY (CACHE 100 START 999), id serial UNIQUE)");
+
+        Assert.Equal("no row|no row|True|no row|True|", await cluster.UntilAllDirectAsync("i3", Reset, statements));
+    }
+
+    [Fact]
+    public async Task A_statement_that_has_waited_for_a_row_stores_newer_numbers_than_the_holder()
+    {
+        string Upsert(int rows) =>
+            $"INSERT INTO {s}.p (n) SELECT generate_series(1, {rows}) ON CONFLICT (n) DO UPDATE SET id = excluded.id RETURNING id";
+        await cluster.AtHomeAsync(Upsert(1));
+        await using NpgsqlConnection holder = await cluster.Processes["i2"].OpenAsync(), client = await cluster.Processes["i3"].OpenAsync();
+        await cluster.UntilDirectAsync(client, Summary);
+        await RunAsync(holder, $"BEGIN; {Upsert(1)}");
+
+        Task<object?> waiting = RunAsync(client, Upsert(20));
+        await cluster.Processes.UntilAsync(
+            "the statement waits",
+            async () => await cluster.AtHomeAsync($"SELECT cardinality(pg_blocking_pids({client.ProcessID}))") is 1);
+        int held = (int)(await RunAsync(holder, $"{Upsert(1)}; COMMIT"))!;
+
+        Assert.InRange((int)(await waiting)!, held + 1, int.MaxValue);
+    }
+
+    [Fact]
     public async Task A_repetition_at_the_home_uses_the_same_numbers()
     {
         await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
