@@ -24,7 +24,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
     private const int KeptSize = 128 * 1024;
     private const int PooledSize = 512 * 1024;
 
-    private PipeWriter _pipe;
+    private readonly PipeWriter _pipe;
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(NormalSize);
     private int _length;
     private int _frame = -1;
@@ -55,9 +55,6 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 
     /// <summary>True while a flush waits for the client to read, and after one has failed. Any thread may ask.</summary>
     public bool IsFlushing => _isFlushing;
-
-    /// <summary>The connection goes on over another pipe (TLS); nothing may be pending.</summary>
-    public void SwitchTo(PipeWriter pipe) => _pipe = pipe;
 
     /// <summary>Opens a frame.</summary>
     public void Begin(byte type)

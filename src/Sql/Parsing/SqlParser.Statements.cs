@@ -346,18 +346,15 @@ public sealed partial class SqlParser
     private VacuumStatement ParseVacuum()
     {
         int position = Position;
-        bool isVacuum = AcceptWord("vacuum");
+        bool isVacuum = IsWord("vacuum");
+        bool isAnalyze = !isVacuum;
+        bool isVerbose = false;
         if (isVacuum)
         {
             Unused(UnusedClause.Vacuum);
         }
 
-        bool isAnalyze = !isVacuum;
-        bool isVerbose = false;
-        if (!isVacuum)
-        {
-            _at++;
-        }
+        _at++;
 
         if (Kind == TokenKind.LeftParen)
         {

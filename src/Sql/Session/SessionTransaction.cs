@@ -102,9 +102,6 @@ internal sealed class SessionTransaction(
     /// <summary>Microseconds since 2000; null when none is open.</summary>
     public long? StartedAt => Storage is null ? null : evaluation.TransactionTimestamp;
 
-    /// <summary>True when an implicit transaction has to be ended behind its message.</summary>
-    public bool IsImplicitlyOpen => !InBlock && Storage is not null;
-
     // ---- beginning
 
     /// <summary>What is done from here on ends together, in the modes that are set.</summary>
