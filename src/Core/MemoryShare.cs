@@ -21,6 +21,9 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     /// <summary>Bytes; 0: any number.</summary>
     public long Limit => limit;
 
+    /// <summary>The share that this one is a part of; null for the instance's.</summary>
+    public MemoryShare? Above => above;
+
     /// <summary>The bytes that can be taken now, from this share and those above it.</summary>
     public long Room
     {
@@ -88,8 +91,6 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     }
 
     private string Whose => whose;
-
-    private MemoryShare? Above => above;
 
     /// <summary>Takes the bytes; else the share that is full.</summary>
     private MemoryShare? Refusal(long bytes)

@@ -206,7 +206,7 @@ internal sealed class DirectClient : IDisposable
             stream.Reset();
         }
 
-        arrival.End(keepsRoom: Untold.HasLongText);
+        arrival.End();
     }
 
     /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
@@ -230,6 +230,7 @@ internal sealed class DirectClient : IDisposable
             LastText = lastText,
             Change = Untold.TakeChange(),
         };
+        Untold.FreeMemory();
         Draws.Clear();
         activity.Clear();
         watcher.NoteEnd();
@@ -241,7 +242,7 @@ internal sealed class DirectClient : IDisposable
     public void Dispose()
     {
         NoteSent();
-        arrival.End();
+        Untold.FreeMemory();
         activity.Dispose();
         if (Block is { } open)
         {
@@ -260,9 +261,10 @@ internal sealed class DirectClient : IDisposable
             return DirectReply.Left(Draws.HasRoom ? HomeReason.Unavailable : HomeReason.Session);
         }
 
-        if (round.Messages.Length > SessionLoop.BriefMessage)
+        if (!Untold.TryCount(round, finding.MemoryOfUser))
         {
-            await PoolThread.Reach;
+            finding.GiveBack();
+            return DirectReply.Left(HomeReason.TooLong);
         }
 
         byte[]? settings = round.Named is null ? session.Settings : null;

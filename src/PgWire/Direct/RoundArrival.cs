@@ -111,17 +111,16 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
     }
 
     /// <summary>Call this when a round was answered or left to the session. Returns true when it was a prompted COPY.</summary>
-    /// <param name="keepsRoom">The client still has something large.</param>
-    public bool End(bool keepsRoom = false)
+    public bool End()
     {
-        if (HasRoom && !keepsRoom)
+        if (HasRoom)
         {
             room.GiveBack();
         }
 
         bool wasPrompted = PromptedAt is not null;
         timer?.Dispose();
-        (HasRoom, PromptedAt, copied, timer, isExpired) = (HasRoom && keepsRoom, null, 0, null, false);
+        (HasRoom, PromptedAt, copied, timer, isExpired) = (false, null, 0, null, false);
         return wasPrompted;
     }
 

@@ -35,6 +35,11 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     public async ValueTask<RoundRoute> FindAsync(
         RentedSession session, DirectRound round, DirectRequest request, DirectDraws draws, DirectBackoff ofScripts, byte[]? settings)
     {
+        if (round.Messages.Length > SessionLoop.BriefMessage)
+        {
+            await PoolThread.Reach;
+        }
+
         try
         {
             KeyFinder keys = session.Keys;

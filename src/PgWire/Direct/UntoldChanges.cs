@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -21,12 +22,12 @@ internal sealed class UntoldChanges
     /// <summary>The sum of <see cref="SizeOf"/> for the named statements.</summary>
     private int characters;
 
+    /// <summary>What is counted for a long unnamed statement.</summary>
+    private (MemoryShare? Share, long Bytes) counted;
+
     public bool IsEmpty => change is null && statements.Count + closed.Count == 0;
 
     public bool HasUnnamed => statements.ContainsKey("");
-
-    /// <summary>True when the unnamed statement needs a place in the <see cref="LargeRoom"/>.</summary>
-    public bool HasLongText => statements.GetValueOrDefault("").Text is { IsLong: true };
 
     public bool HasRoom => statements.Count < MostStatements && characters < MostCharacters;
 
@@ -43,6 +44,34 @@ internal sealed class UntoldChanges
 
     /// <summary>True when the client has given up the statement that the session has under this name.</summary>
     public bool IsGone(string name) => closed.Contains(name) || change?.Discards.HasFlag(Discards.Statements) == true;
+
+    /// <summary>Call this before a round runs. False when the memory is lacking for a long unnamed statement that it may leave.</summary>
+    public bool TryCount(DirectRound round, MemoryShare share)
+    {
+        if (round.Parsed is null || round.Messages.Length <= LargeRoom.SmallBytes)
+        {
+            return true;
+        }
+
+        FreeMemory();
+        try
+        {
+            share.Take(sizeof(char) * round.Messages.Length);
+            counted = (share, sizeof(char) * round.Messages.Length);
+            return true;
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Call this when the session has been told, or the client has gone.</summary>
+    public void FreeMemory()
+    {
+        counted.Share?.GiveBack(counted.Bytes);
+        counted = default;
+    }
 
     /// <summary>Notes what an answered round has done.</summary>
     public void Note(DirectRound round, DirectReply reply)
@@ -69,6 +98,11 @@ internal sealed class UntoldChanges
         if (reply.Change?.Discards.HasFlag(Discards.Statements) == true)
         {
             Clear();
+        }
+
+        if (counted.Bytes > 0 && statements.GetValueOrDefault("").Text is not { IsLong: true })
+        {
+            FreeMemory();
         }
     }
 

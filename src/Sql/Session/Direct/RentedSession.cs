@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Routines;
 
 namespace Picodata.Sql;
 
@@ -18,6 +19,7 @@ public sealed class RentedSession
     private readonly PortalReader reader;
     private readonly ClientStatements statements;
     private readonly Func<TimeSpan, HomeReason?> obstacleAfter;
+    private readonly RoutineCalls calls;
     private readonly byte[] profile;
 
     /// <param name="adopted">The settings of the client's profile.</param>
@@ -25,6 +27,7 @@ public sealed class RentedSession
     {
         (this.core, this.profile, admission, round, refusal) = (core, profile, core.Direct!, core.Round!, core.Refusal!);
         (parts, obstacleAfter) = (new SessionParts(core), round.ObstacleAfter);
+        calls = core.Evaluation.Feature<RoutineCalls>();
         BlockPortals portals = parts.NewBlockPortals();
         carried = new CarriedBlock(core.Settings, core.Transaction, portals);
         (Sql, Answer) = (new SqlSession(core, parts), new RoundAnswer(core, carried));
@@ -40,6 +43,9 @@ public sealed class RentedSession
     public KeyFinder Keys { get; }
 
     public RoundAnswer Answer { get; }
+
+    /// <summary>For what a client keeps at this instance after a round.</summary>
+    public MemoryShare MemoryOfUser => core.Share.Above ?? MemoryShare.Free;
 
     /// <summary>What its callers keep for it from one round to the next. It is disposed of with the session.</summary>
     public IDisposable? Protocol { get; set; }
@@ -152,6 +158,7 @@ public sealed class RentedSession
         Keys.Clear();
         core.Statements.Clear();
         core.Sequences.Forget();
+        calls.UnnamedCursors = 0;
         core.Notices.Clear();
         core.Clock.Drop();
         _ = core.Settings.TakeReports();

@@ -65,9 +65,9 @@ public sealed class LongStatementTests(DirectCluster cluster) : IAsyncLifetime
         Assert.Equal(await TalkAsync(at, t, "off", rounds), await TalkAsync(at, t, "on", rounds));
     }
 
-    /// <summary>An instance has 32 places, and a client keeps one until it replaces its unnamed statement.</summary>
+    /// <summary>An instance has 32 places for large rounds.</summary>
     [Fact]
-    public async Task The_next_statement_frees_the_place_of_a_long_one()
+    public async Task Clients_that_rest_after_a_long_statement_keep_no_others_from_the_owners()
     {
         string read = $"SELECT n FROM {t} WHERE id = {cluster.Keys[0]}";
         var clients = new List<NpgsqlConnection>();
@@ -80,7 +80,6 @@ public sealed class LongStatementTests(DirectCluster cluster) : IAsyncLifetime
                 Assert.InRange(
                     (int)(await cluster.AtHomeAsync($"SELECT length(query) FROM pg_stat_activity WHERE pid = {clients[^1].ProcessID}"))!,
                     1, 4096);
-                await RunAsync(clients[^1], read);
             }
         }
         finally
