@@ -230,7 +230,6 @@ internal sealed class DirectClient : IDisposable
             LastText = lastText,
             Change = Untold.TakeChange(),
         };
-        Untold.FreeMemory();
         Draws.Clear();
         activity.Clear();
         watcher.NoteEnd();

@@ -66,7 +66,7 @@ internal sealed class UntoldChanges
         }
     }
 
-    /// <summary>Call this when the session has been told, or the client has gone.</summary>
+    /// <summary>Call this when the client has gone.</summary>
     public void FreeMemory()
     {
         counted.Share?.GiveBack(counted.Bytes);
@@ -140,6 +140,7 @@ internal sealed class UntoldChanges
         statements.Clear();
         closed.Clear();
         characters = 0;
+        FreeMemory();
     }
 
     /// <summary>Null when the round has not changed the unnamed statement.</summary>

@@ -27,6 +27,18 @@ public sealed class UntoldChangesTests
         }
     }
 
+    [Fact]
+    public void It_counts_no_more_when_the_session_has_taken_it()
+    {
+        (var untold, var memory) = (new UntoldChanges(), new MemoryShare("this user", 500_000));
+        Assert.True(untold.TryCount(Round(200_000), memory));
+        untold.Note(Round(200_000), new DirectReply([]));
+
+        Assert.Single(untold.TakeStatements());
+
+        Assert.Equal(0, memory.Used);
+    }
+
     private static DirectRound Round(int length)
     {
         byte[] messages = new Frames().Message('P', Encoding.ASCII.GetBytes($"\0{new string(' ', length)}\0\0\0"))
