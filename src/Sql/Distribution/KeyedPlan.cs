@@ -98,7 +98,7 @@ internal sealed class KeyedPlan
         if (root is InsertNode insert)
         {
             int calls = found.Draws.Count + (drawn is null ? 0 : 1);
-            counted = calls == 0 || callsRoutines || found.ReadsDraws ? null : CountedDraws.Of(insert, calls, catalog);
+            counted = calls == 0 || callsRoutines || found.ShowsOrder ? null : CountedDraws.Of(insert, calls, catalog);
             obstacle = ObstacleOf(insert, counted is null ? found.Draws : [], catalog);
         }
 

@@ -33,8 +33,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>The plan's further calls of nextval.</summary>
     public List<BoundExpression> Draws { get; } = [];
 
-    /// <summary>True when the plan calls currval or lastval.</summary>
-    public bool ReadsDraws { get; private set; }
+    /// <summary>True when the plan calls currval, lastval or set_config. These can tell in which order its rows were computed.</summary>
+    public bool ShowsOrder { get; private set; }
 
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
@@ -120,7 +120,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
                 Draws.Add(step);
             }
 
-            ReadsDraws |= step is BoundCall { Function.Name: "currval" or "lastval" };
+            ShowsOrder |= step is BoundCall { Function.Name: "currval" or "lastval" or "set_config" };
             MayUseSession |= step is BoundCall call && SessionUse.MayComeFrom(call);
             return step is SubPlanExpression inner && !Add(inner, row);
         });

@@ -42,6 +42,8 @@ public sealed class BulkDrawTests(DirectCluster cluster) : IAsyncLifetime
             $"INSERT INTO {s}.p (n) SELECT 5000 + g + 0 / (40 - g) FROM generate_series(1, 99) g",
             $"INSERT INTO {s}.p (n) VALUES (9001), (9002), (1)",
             $"INSERT INTO {s}.p (n) SELECT unnest(ARRAY[{Rows(6000, 20, n => $"{n}")}]) RETURNING other",
+            $"INSERT INTO {s}.p (n) SELECT set_config('a.b', g::text, true)::int FROM generate_series(7001, 7003) g "
+                + "RETURNING current_setting('a.b')",
             $"INSERT INTO {s}.p (n) VALUES (currval('{s}.p_id_seq') + 10000)",
             Summary,
         ];
