@@ -1,4 +1,3 @@
-using Picodata.Sql.Commands;
 using Picodata.Sql.SystemViews;
 
 namespace Picodata.Sql;

@@ -1,6 +1,5 @@
 using Npgsql;
 using Xunit;
-using static Picodata.EndToEnd.Cluster.DirectCluster;
 using static Picodata.EndToEnd.Cluster.RawRounds;
 
 namespace Picodata.EndToEnd.Cluster;
