@@ -193,11 +193,11 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         return await AnswerAsync(() => Lock(spaceId, primaryKey.Span, asFound, mode)).ConfigureAwait(false);
     }
 
-    public async ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode)
+    public async ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode, LockPurpose purpose)
     {
         var rows = new MsgPackWriter();
-        bool asFound = mode != RowLockMode.KeyShare;
-        bool locksKeys = mode == RowLockMode.Update && locks is not null && LockBatch.HasOtherUniqueKeys(transaction, spaceId);
+        bool asFound = purpose != LockPurpose.Parent;
+        bool locksKeys = purpose == LockPurpose.Delete && locks is not null && LockedRows.HasOtherUniqueKeys(transaction, spaceId);
         for (int row = 0; !primaryKeys.IsEmpty; row++)
         {
             ReadOnlyMemory<byte> key = primaryKeys[..LengthOfFirst(primaryKeys.Span)];
@@ -208,7 +208,10 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
                 answer = await AnswerAsync(() => transaction.LockKeys(spaceId, default, given.WrittenSpan)).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
                 return answer with { Row = row };
-            rows.WriteRaw(asFound ? answer.Tuple.Span : default);
+            if (asFound)
+                rows.WriteRaw(answer.Tuple.Span);
+            else
+                rows.WriteBoolean(!answer.Tuple.IsEmpty);
         }
         return new BranchAnswer(WriteOutcome.Done, 0, rows.WrittenMemory);
     }
@@ -239,6 +242,20 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
                 answer = answer with { Tuple = row, Row = number };
         }
         return answer;
+    }
+
+    public async ValueTask<BranchAnswer> UpsertAllAsync(uint spaceId, ReadOnlyMemory<byte> tuples, UpsertRule rule)
+    {
+        given.Clear();
+        foreach ((int row, Range tuple) in RowPages.Split(tuples.Span).Index())
+        {
+            Locks.BeginRow(row);
+            if (given.Length >= UpsertBatch.AnswerBytes
+                || (await AnswerAsync(() => UpsertBatch.Apply(transaction, spaceId, tuples.Span[tuple], rule, given)).ConfigureAwait(false))
+                    .Outcome != WriteOutcome.Done)
+                return new BranchAnswer(WriteOutcome.Gone, 0, given.WrittenMemory) { Row = row };
+        }
+        return new BranchAnswer(WriteOutcome.Done, 0, given.WrittenMemory);
     }
 
     public async ValueTask<BranchRows> TakeAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys)

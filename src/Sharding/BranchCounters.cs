@@ -12,7 +12,7 @@ public sealed class BranchCounters
     /// <summary>Calls that begin and end statements and transactions are not counted.</summary>
     internal void Count(BranchCall call, bool hasFailed, TimeSpan duration)
     {
-        bool writes = call is BranchCall.Write or BranchCall.WriteAll;
+        bool writes = call is BranchCall.Write or BranchCall.WriteAll or BranchCall.UpsertAll;
         if (writes || call is BranchCall.Get or BranchCall.LookUp or BranchCall.Scan or BranchCall.Find or BranchCall.Continue
             or BranchCall.Run)
         {

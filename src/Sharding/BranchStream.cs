@@ -275,7 +275,7 @@ internal sealed class BranchStream(
             case BranchCall.RowLocks:
                 BranchRows rows = await Scan(call, body).ConfigureAwait(false);
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
-            case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll:
+            case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll or BranchCall.UpsertAll:
                 return BranchReply.Of(await Write(call, body).ConfigureAwait(false));
             case BranchCall.TryDefinition:
                 await Running.TryDefinitionAsync(body).ConfigureAwait(false);
@@ -389,7 +389,11 @@ internal sealed class BranchStream(
             return Running.LockAsync(
                 reader.ReadUInt32(), asFound: reader.ReadBoolean(), mode: LockWire.ReadMode(ref reader), primaryKey: body[reader.Position..]);
         if (call == BranchCall.LockAll)
-            return Running.LockAllAsync(reader.ReadUInt32(), mode: LockWire.ReadMode(ref reader), primaryKeys: body[reader.Position..]);
+            return Running.LockAllAsync(
+                reader.ReadUInt32(), mode: LockWire.ReadMode(ref reader), purpose: LockWire.ReadPurpose(ref reader),
+                primaryKeys: body[reader.Position..]);
+        if (call == BranchCall.UpsertAll)
+            return Running.UpsertAllAsync(reader.ReadUInt32(), rule: LockWire.ReadRule(ref reader), tuples: body[reader.Position..]);
         var write = (BranchWrite)reader.ReadInt64();
         uint space = reader.ReadUInt32();
         if (call == BranchCall.WriteAll)

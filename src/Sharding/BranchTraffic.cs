@@ -17,7 +17,7 @@ internal struct BranchTraffic
     public void Count(BranchCall call, int length, MemoryShare work)
     {
         bool usesRows = call is BranchCall.Get or BranchCall.LookUp or BranchCall.Scan or BranchCall.Continue or BranchCall.Run
-            or BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll;
+            or BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll or BranchCall.UpsertAll;
         if (usesRows && (bytes += length) > UncheckedBytes)
         {
             bytes = 0;

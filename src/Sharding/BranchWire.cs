@@ -124,7 +124,7 @@ internal enum BranchCall : byte
     /// <summary>A fragment.</summary>
     Run = 28,
 
-    /// <summary>Space, with a ticket the mode, then primary keys.</summary>
+    /// <summary>Space, with a ticket the mode and the purpose, then primary keys.</summary>
     LockAll = 29,
 
     /// <summary>Space, then primary keys.</summary>
@@ -220,6 +220,9 @@ internal enum BranchCall : byte
 
     /// <summary>Space, index, then keys. The answer's bytes are a page (<see cref="KeySearch.FillPage"/>). Since 0.3.0.</summary>
     LookUp = 70,
+
+    /// <summary>Space, a rule (<see cref="LockWire"/>), then tuples. Since 0.3.0.</summary>
+    UpsertAll = 71,
 
     /// <summary>From here on: frames of <see cref="LeaseWire"/>. <see cref="SequenceWire"/> uses the first two.</summary>
     Ask = 96,

@@ -14,6 +14,19 @@ public enum BranchWrite : byte
     MoveOut = 4,
 }
 
+/// <summary>Why a batch of rows is locked. A branch without a ticket knows only the first.</summary>
+public enum LockPurpose : byte
+{
+    /// <summary>The statement has found them in its view.</summary>
+    Found = 0,
+
+    /// <summary>It has found them and will delete them, so their unique keys are locked too.</summary>
+    Delete = 1,
+
+    /// <summary>They are parents (<see cref="Transaction.ShareKey"/>). The answer only says whether each exists, by a boolean.</summary>
+    Parent = 2,
+}
+
 /// <summary>Answer of an owner to a lock or a write.</summary>
 /// <param name="Outcome">MustWait only for a branch with a ticket. For others the owner waits.</param>
 /// <param name="IndexId">For Duplicate: the unique index.</param>
@@ -171,11 +184,7 @@ public interface IBranch : IAsyncDisposable
 
     /// <summary>As <see cref="LockAsync"/>, as found, for many rows. Stops at the first that is not Done, and gives its answer; else the newest versions, one after the other.</summary>
     /// <param name="primaryKeys">One after the other.</param>
-    /// <param name="mode">
-    /// KeyShare stands for <see cref="Transaction.ShareKey"/>: no row is compared or returned. Update is for rows that will be deleted:
-    /// a branch with a ticket locks their unique keys too.
-    /// </param>
-    ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode);
+    ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode, LockPurpose purpose);
 
     /// <summary>Before the first lock, or after an adoption: the branch's row locks are the transaction's only ones.</summary>
     /// <param name="ticket">Names the branch in the conflicts of others.</param>
@@ -205,6 +214,12 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Many writes at once. Stops at the first that is not Done, and gives its answer, with the row.</summary>
     /// <param name="rows">One after the other: tuples to insert, primary keys to delete, or updates as <c>[key, tuple]</c>.</param>
     ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows);
+
+    /// <summary>
+    /// Applies <see cref="UpsertBatch.Apply"/> to tuples, and returns their outcomes. It never waits for a row: Gone says that it has
+    /// stopped before the answer's row. The branch must have a ticket.
+    /// </summary>
+    ValueTask<BranchAnswer> UpsertAllAsync(uint spaceId, ReadOnlyMemory<byte> tuples, UpsertRule rule);
 
     /// <inheritdoc cref="DefinitionTrial.Run"/>
     ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description);

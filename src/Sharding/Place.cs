@@ -22,8 +22,8 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     private int writesBefore;
     private bool isPrepared;
 
-    /// <summary>The last call, if it takes more writes.</summary>
-    private WriteQueue? queued;
+    /// <summary>The last calls, if they take more writes. A statement never deletes a row that it updates, so their order is free.</summary>
+    private (WriteQueue? Updates, WriteQueue? Others) queued;
 
     /// <summary>The savepoint at which the branch stands; null when it may have changed since.</summary>
     private PlaceMark? marked = PlaceMark.Start;
@@ -59,7 +59,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>Makes a call; what it gives must be copied within it (B3).</summary>
     public Task<T> AskAsync<T>(Func<IBranch, ValueTask<T>> call)
     {
-        queued = null;
+        queued = default;
         Task<T> task = NextAsync(last, call);
         last = task;
         return task;
@@ -75,12 +75,13 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>Sends an update or a delete, with earlier ones if these are still waiting. Returns the call if it is a new one.</summary>
     public Task<BranchAnswer>? Queue(BranchWrite write, uint spaceId, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
-        if (queued?.TryAdd(write, spaceId, key, tuple) == true)
+        (WriteQueue? updates, WriteQueue? others) = queued;
+        if ((write == BranchWrite.Update ? updates : others)?.TryAdd(write, spaceId, key, tuple) == true)
             return null;
         var next = new WriteQueue(write, spaceId);
         next.TryAdd(write, spaceId, key, tuple);
         Task<BranchAnswer> call = AskAsync(next.SendAsync);
-        queued = next;
+        queued = write == BranchWrite.Update ? (next, others) : (updates, next);
         return call;
     }
 

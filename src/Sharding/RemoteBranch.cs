@@ -239,12 +239,15 @@ internal sealed class RemoteBranch : IBranch
         return AnswerAsync();
     }
 
-    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode)
+    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode, LockPurpose purpose)
     {
         MsgPackWriter call = link.Open(BranchCall.LockAll);
         call.WriteUInt64(spaceId);
         if (hasTicket)
+        {
             call.WriteInt64((long)mode);
+            call.WriteInt64((long)purpose);
+        }
         call.WriteRaw(primaryKeys.Span);
         return AnswerAsync();
     }
@@ -271,6 +274,15 @@ internal sealed class RemoteBranch : IBranch
         // 0.2.0 names the row by its bytes only
         int refused = RowPages.Split(rows.Span).FindIndex(row => rows.Span[row].SequenceEqual(answer.Tuple.Span));
         return answer with { Row = refused };
+    }
+
+    public ValueTask<BranchAnswer> UpsertAllAsync(uint spaceId, ReadOnlyMemory<byte> tuples, UpsertRule rule)
+    {
+        MsgPackWriter call = link.Open(BranchCall.UpsertAll);
+        call.WriteUInt64(spaceId);
+        LockWire.Write(call, rule);
+        call.WriteRaw(tuples.Span);
+        return AnswerAsync();
     }
 
     public async ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description)

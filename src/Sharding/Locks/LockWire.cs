@@ -1,3 +1,4 @@
+using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
@@ -22,6 +23,20 @@ internal static class LockWire
     /// <summary>Reads the mode in front of primary keys, which are arrays. A branch without a ticket sends none.</summary>
     public static RowLockMode ReadMode(ref MsgPackReader reader) =>
         reader.TryReadInt64(out long mode) ? (RowLockMode)mode : RowLockMode.NoKeyUpdate;
+
+    /// <summary>The same for the purpose, which follows the mode.</summary>
+    public static LockPurpose ReadPurpose(ref MsgPackReader reader) =>
+        reader.TryReadInt64(out long purpose) ? (LockPurpose)purpose : LockPurpose.Found;
+
+    /// <summary>Writes the arbiter, or -1, and a boolean.</summary>
+    public static void Write(MsgPackWriter writer, UpsertRule rule)
+    {
+        writer.WriteInt64((long?)rule.Arbiter ?? -1);
+        writer.WriteBoolean(rule.Locks);
+    }
+
+    public static UpsertRule ReadRule(ref MsgPackReader reader) =>
+        new(reader.ReadInt64() is >= 0 and var arbiter ? (uint)arbiter : null, reader.ReadBoolean());
 
     public static ReadOnlyMemory<byte> Encode(LockConflict conflict)
     {

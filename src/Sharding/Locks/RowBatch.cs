@@ -45,7 +45,7 @@ internal abstract class RowBatch(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte
     /// <param name="numbers">Their numbers in the batch.</param>
     protected abstract Task<BranchAnswer> SendAsync(Place place, ReadOnlyMemory<byte> page, List<int> numbers);
 
-    /// <summary>Takes an answer that is Done.</summary>
+    /// <summary>Takes an answer that is Done, or any answer unless <see cref="RepeatsRows"/>.</summary>
     protected virtual void Take(Place place, BranchAnswer answer, List<int> numbers)
     {
     }
@@ -104,11 +104,12 @@ internal abstract class RowBatch(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte
         foreach (((Place place, List<int> numbers), Task<BranchAnswer> coming) in parts.Zip(sent))
         {
             BranchAnswer answer = coming.WaitAsync(cancel).GetAwaiter().GetResult();
-            if (answer.Outcome == WriteOutcome.Done)
+            if (answer.Outcome == WriteOutcome.Done || !RepeatsRows)
             {
                 Take(place, answer, numbers);
             }
-            else if (numbers[answer.Row] < Done)
+
+            if (answer.Outcome != WriteOutcome.Done && numbers[answer.Row] < Done)
             {
                 (Done, refusal) = (numbers[answer.Row], (place, answer));
             }

@@ -32,8 +32,11 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     /// <summary>Writes that were sent and not waited for.</summary>
     public List<Task<BranchAnswer>> Unheard { get; } = [];
 
-    /// <summary>The batch of rows that it has locked last.</summary>
-    public LockBatch? Locked { get; set; }
+    /// <summary>The last batch of rows that it may update.</summary>
+    public LockedRows? ToUpdate { get; set; }
+
+    /// <summary>The last batch of rows that it has locked with their unique keys.</summary>
+    public LockedRows? ToDelete { get; set; }
 
     /// <summary>The error of a batch of new rows. Nobody knows which of these are in, so no later batch can be judged.</summary>
     public DbException? FailedBatch { get; set; }

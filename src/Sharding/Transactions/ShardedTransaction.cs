@@ -122,18 +122,22 @@ internal sealed class ShardedTransaction : IShardedTransaction
         locks.Lock(table, primaryKey, new RowLocking(mode, AsFound: true), waits, out tuple);
 
     public WriteResult LockAllFound(
-        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples) =>
-        locks.LockAllFound(table, keys, mode, out tuples);
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
+        bool deletes) => locks.LockAllFound(table, keys, mode, out tuples, deletes);
 
     public Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest) =>
         locks.Lock(table, primaryKey, RowLocking.ForKey, waits: true, out latest).Wait;
 
-    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) => locks.ShareKeys(table, keys);
+    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, out bool[] exist) =>
+        locks.ShareKeys(table, keys, out exist);
 
     public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple) => writes.Insert(table, tuple);
 
     public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done) =>
         writes.InsertAll(table, tuples, out done);
+
+    public Task? UpsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, UpsertRule rule, out UpsertOutcome[] outcomes) =>
+        writes.UpsertAll(table, tuples, rule, out outcomes);
 
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple) =>
         writes.Update(table, oldPrimaryKey, newTuple);

@@ -32,18 +32,31 @@ internal sealed class SpreadLocks(
     }
 
     /// <inheritdoc cref="IShardedTransaction.ShareKeys"/>
-    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
-        new LockBatch(local, table.SpaceId, keys, RowLocking.ForKey)
-            .Run(Client, router.ForBatch(table, isTuple: false, RowLocking.ForKey), Cancel).Wait;
+    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, out bool[] exist)
+    {
+        var batch = new LockBatch(local, table.SpaceId, keys, RowLockMode.KeyShare, LockPurpose.Parent);
+        exist = batch.Exist;
+        return batch.Run(Client, router.ForBatch(table, isTuple: false, batch.Locking), Cancel).Wait;
+    }
 
     /// <inheritdoc cref="IShardedTransaction.LockAllFound"/>
     public WriteResult LockAllFound(
-        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
+        bool deletes)
     {
-        var locking = new RowLocking(mode, AsFound: true);
-        var batch = new LockBatch(local, table.SpaceId, [.. keys], locking);
-        WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, locking), Cancel);
-        (tuples, places.Statement.Locked) = (batch.Tuples, result.Outcome == WriteOutcome.Done ? batch : null);
+        var batch = new LockBatch(local, table.SpaceId, keys, mode, deletes ? LockPurpose.Delete : LockPurpose.Found);
+        WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, batch.Locking), Cancel);
+        tuples = batch.Tuples;
+        LockedRows? locked = result.Outcome == WriteOutcome.Done ? new LockedRows(local, table.SpaceId, [.. keys], tuples) : null;
+        if (deletes)
+        {
+            places.Statement.ToDelete = batch.LacksKeys && LockedRows.HasOtherUniqueKeys(local, table.SpaceId) ? null : locked;
+        }
+        else if (mode >= RowLockMode.NoKeyUpdate)
+        {
+            places.Statement.ToUpdate = locked;
+        }
+
         return result;
     }
 

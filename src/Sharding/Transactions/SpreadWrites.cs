@@ -52,6 +52,14 @@ internal sealed class SpreadWrites(
         }
     }
 
+    public Task? UpsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, UpsertRule rule, out UpsertOutcome[] outcomes)
+    {
+        var batch = new UpsertBatch(local, table.SpaceId, tuples, rule);
+        WriteResult result = batch.Run(places.Locks, router.ForBatch(table, isTuple: true, default), Statement.Cancel);
+        (outcomes, Statement.ToUpdate) = (batch.Outcomes, batch.Locked());
+        return result.Wait;
+    }
+
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
     {
         WriteResult result = router.OwnerOf(table, oldPrimaryKey, isTuple: false, out string? from);
@@ -124,7 +132,7 @@ internal sealed class SpreadWrites(
         RowLockMode mode = !tuple.IsEmpty && KeepsKey(table, key, tuple) ? RowLockMode.NoKeyUpdate : RowLockMode.Update;
         WriteResult result = AtHome.LockRow(key, mode);
         ReadOnlySpan<byte> old = default;
-        if (result.Outcome == WriteOutcome.Done && LockBatch.HasOtherUniqueKeys(local, table.SpaceId))
+        if (result.Outcome == WriteOutcome.Done && LockedRows.HasOtherUniqueKeys(local, table.SpaceId))
         {
             result = locks.LockAt(owner, table, key.ToArray(), new RowLocking(mode, AsFound: false), waits: true, out old);
         }
@@ -166,6 +174,7 @@ internal sealed class SpreadWrites(
 
     /// <summary>True when the row is locked, and the write needs no other lock. So only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write != BranchWrite.Insert && Statement.Locked is { } locked && locked.SpaceId == table.SpaceId
-        && (write == BranchWrite.Update ? locked.CoversUpdate(key, tuple) : locked.CoversDelete(key));
+        write == BranchWrite.Update
+            ? Statement.ToUpdate?.CoversUpdate(table.SpaceId, key, tuple) == true
+            : write != BranchWrite.Insert && Statement.ToDelete?.Contains(table.SpaceId, key) == true;
 }

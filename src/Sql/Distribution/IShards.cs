@@ -158,14 +158,17 @@ public interface IShardedTransaction : IDisposable
     WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> tuple);
 
     /// <summary>As <see cref="LockFound"/> for many rows, with one question to each place. Gives what came of the first that is not Done; else <paramref name="tuples"/> has the newest version of each.</summary>
+    /// <param name="deletes">The rows will be deleted, so their unique keys are locked too.</param>
     WriteResult LockAllFound(
-        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples);
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
+        bool deletes = false);
 
     /// <inheritdoc cref="Transaction.ShareKey"/>
     Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest);
 
     /// <summary>As <see cref="Transaction.ShareKey"/> for many rows, with one request to each place.</summary>
-    Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys);
+    /// <param name="exist">True for each row that is known to exist. <see cref="ShareKey"/> may still find the others.</param>
+    Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, out bool[] exist);
 
     /// <summary>
     /// Waits for writes that were only sent: changes of rows that <see cref="LockAllFound"/> has locked, when they need no other lock.
@@ -185,6 +188,14 @@ public interface IShardedTransaction : IDisposable
     /// After it has thrown, any of the rows may be in. Every further call in that statement throws the same error.
     /// </summary>
     WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done);
+
+    /// <summary>
+    /// Inserts rows in their order, or meets the rows that have their keys, with one request to each place. It ends before the first row
+    /// that needs more, which the caller then writes alone. The rows that it has locked count as those of <see cref="LockAllFound"/>.
+    /// </summary>
+    /// <param name="outcomes">Of the rows before that one.</param>
+    /// <returns>Null, or what to wait for after the statement is taken back.</returns>
+    Task? UpsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, UpsertRule rule, out UpsertOutcome[] outcomes);
 
     /// <summary>As <see cref="Transaction.Update"/>; the row goes to another replicaset when its distribution key says so.</summary>
     WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple);

@@ -80,7 +80,7 @@ public sealed partial class ExecutionContext
 
     /// <inheritdoc cref="IShardedTransaction.ShareKeys"/>
     internal Task? ShareKeys(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte>> keys) => Spread?.Find(spaceId) is { } table
-        ? Spread.Transaction.ShareKeys(table, keys)
+        ? Spread.Transaction.ShareKeys(table, keys, out _)
         : keys.Select(key => Transaction.ShareKey(spaceId, key.Span, out _)).FirstOrDefault(wait => wait is not null);
 
     internal ChangedKeys Changed { get; }

@@ -10,7 +10,12 @@ internal sealed partial class PlanCompiler
     {
         CompiledNode source = Node(merge.Source);
         var locator = new RowLocator(merge.Table, [.. merge.KeySlots]);
-        var shape = new MergeShape(source, locator, [.. merge.Clauses.Select(clause => MergeClause(merge, clause, source, locator))]);
+        var shape = new MergeShape(source, locator, [.. merge.Clauses.Select(clause => MergeClause(merge, clause, source, locator))])
+        {
+            BatchedSpace = merge.Table.IsRouted || source.IsVolatile || AnyIsVolatile(merge.Clauses.Select(clause => clause.Condition))
+                ? null
+                : merge.Table.SpaceId,
+        };
         return context => new MergeRun(shape, context);
     }
 

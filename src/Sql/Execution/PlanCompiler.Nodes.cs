@@ -70,7 +70,8 @@ internal sealed partial class PlanCompiler
     {
         ScanShape shape = Scan(point.Table, point.Index.Storage.Id, point.Ordinals, point.Filter);
         KeyShape key = Key(point.Table, point.Index, point.Key);
-        return context => new PointGetSource(shape, key, context);
+        int? fetched = FetchedStateOf(point);
+        return context => new PointGetSource(shape, key, context) { Fetched = FetchedIn(context, fetched) };
     }
 
     private Func<ExecutionContext, RowSource> IndexScan(IndexScanNode scan)
@@ -87,7 +88,12 @@ internal sealed partial class PlanCompiler
         NarrowedScan? narrowed = scan.Lookup is null ? null : new NarrowedScan(
             scan.Table.SpaceId, indexId, descending, range is null ? null : new RangeLookupShape(indexId, range),
             Lookup(scan.Table, scan.Lookup), mayStopEarly: reader.Demand == Demand.Few);
-        return context => new IndexScanSource(shape, range, descending, context.Statistics?.Of(scan), context) { Narrowed = narrowed };
+        int? fetched = FetchedStateOf(scan);
+        return context => new IndexScanSource(shape, range, descending, context.Statistics?.Of(scan), context)
+        {
+            Narrowed = narrowed,
+            Fetched = FetchedIn(context, fetched),
+        };
     }
 
     private LookupShape Lookup(TableDef table, RowLookup lookup) => StackGuard.Checked(lookup) switch
@@ -126,27 +132,24 @@ internal sealed partial class PlanCompiler
     private Func<ExecutionContext, RowSource> FragmentRows(FragmentNode fragment)
     {
         var shape = new FragmentShape(
-            [.. fragment.Scans.Select(scan => scan.Table.SpaceId).Distinct()], broughtRows, fragment.Sql, Expressions(fragment.Parameters.Select(parameter => parameter.Value)), [.. fragment.Parameters.Select(parameter => parameter.Type)],
-            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : exchangeRun };
+            [.. fragment.Scans.Select(scan => scan.Table.SpaceId).Distinct()], joinStates?.Brought, fragment.Sql, Expressions(fragment.Parameters.Select(parameter => parameter.Value)), [.. fragment.Parameters.Select(parameter => parameter.Type)],
+            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : joinStates?.Exchange };
         return context => new FragmentSource(shape, context);
     }
 
-    /// <summary>The state where the fragment of the join that is being compiled finds what is brought.</summary>
-    private int? broughtRows;
-
-    /// <summary>The state where it finds its <see cref="ExchangeRun"/>.</summary>
-    private int? exchangeRun;
+    /// <summary>Where the fragment of the join that is being compiled finds what is brought, and its <see cref="ExchangeRun"/>.</summary>
+    private (int Brought, int Exchange)? joinStates;
 
     private Func<ExecutionContext, RowSource> Together(TogetherNode together)
     {
         CompiledNode[] brought = [.. together.Brought.Select(Node)];
         CompiledNode apart = Node(together.Apart);
         ExchangeShape[] exchanges = [.. together.Exchanges.Select(node => new ExchangeShape(node, Expressions(node.Query.Parameters.Select(parameter => parameter.Value))))];
-        (int?, int?) outer = (broughtRows, exchangeRun);
+        (int, int)? outer = joinStates;
         int state = NextState(), exchangeState = NextState();
-        (broughtRows, exchangeRun) = (state, exchangeState);
+        joinStates = (state, exchangeState);
         CompiledNode plan = Node(together.Plan);
-        (broughtRows, exchangeRun) = outer;
+        joinStates = outer;
         var shape = new TogetherShape([.. together.Tables.Select(table => table.SpaceId)], brought, plan, apart, state, exchanges, exchangeState);
         return context => new TogetherSource(shape, context);
     }
@@ -308,7 +311,7 @@ internal sealed partial class PlanCompiler
             join.Kind, Scan(join.Table, join.Index.Storage.Id, join.Ordinals, null), Key(join.Table, join.Index, join.Key),
             join.Index.IsUnique && join.Key.Count == join.Index.Parts.Count, Optional(join.Condition), left.Width)
         {
-            MayReadAhead = reader.Demand != Demand.Few && !scope.IsVolatile,
+            ReadAhead = PaceFor(reader.Demand),
         };
         return context => new IndexLookupSource(shape, left.Open(context), context);
     }

@@ -39,6 +39,8 @@ internal sealed partial class PlanCompiler
         }
     }
 
+    private static bool AnyIsVolatile(IEnumerable<BoundExpression?> all) => all.Any(one => one is not null && Conditions.IsVolatile(one));
+
     private Evaluator[] Returning(WriteNode node) => Expressions(node.Returning.Select(output => output.Expression));
 
     private CheckShape[] Checks(WriteNode node) =>
@@ -63,6 +65,13 @@ internal sealed partial class PlanCompiler
             Assignments = Assignments(insert.Conflict.Assignments),
             Where = Optional(insert.Conflict.Where),
             Returning = Returning(insert),
+
+            // Each partition has its own batch, so rows would be returned in another order.
+            MayDefer = insert.Source is not OneRowNode && !(insert.Table.IsRouted && insert.Returning.Count > 0) && !AnyIsVolatile(
+            [
+                insert.Conflict.Where, .. insert.Conflict.Assignments.Select(assignment => assignment.Value),
+                .. insert.Returning.Select(output => output.Expression),
+            ]),
         });
     }
 
@@ -97,6 +106,7 @@ internal sealed partial class PlanCompiler
         {
             MayRepeat = MayRepeat(source),
             Returning = Returning(node),
+            Window = source.Window is { } window ? StateOf(window) : null,
         });
 
     private Func<ExecutionContext, WriteRun> Change(WriteNode node, ChangedRowsShape rows)

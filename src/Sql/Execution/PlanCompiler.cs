@@ -66,7 +66,7 @@ internal sealed partial class PlanCompiler
         scope = new Scope();
         size.AddOperator();
         planDepth++;
-        Func<ExecutionContext, RowSource> plain = OpenInBatchesOrRows(node);
+        Func<ExecutionContext, RowSource> plain = WithProbes(node, OpenInBatchesOrRows(node));
         Func<ExecutionContext, RowSource> open = planDepth-- % GuardEvery == 0 ? context => StackGuardSource.Open(plain, context) : plain;
         var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables])
         {

@@ -38,6 +38,12 @@ public abstract record PlanNode
     /// <summary>For a node that reaches rows of a table on several replicasets: where it looks for them. Else null.</summary>
     public string? Places { get; init; }
 
+    /// <summary>Not null: its rows are read ahead, for the probes of the node above.</summary>
+    internal RowWindow? Window { get; init; }
+
+    /// <summary>Not null: this may run in its place.</summary>
+    internal KeyProbe? Probe { get; init; }
+
     /// <summary>The planner's expectation; zero when none was made.</summary>
     public PlanEstimate Estimate { get; init; }
 

@@ -15,4 +15,20 @@ public sealed unsafe class IndexOrder
         fixed (byte* first = left, second = right)
             return key.CompareRows(first, second, key.Count);
     }
+
+    /// <summary>True when a scan of the range would give the row.</summary>
+    public bool Includes(in KeyRange range, ReadOnlySpan<byte> tuple) =>
+        (range.From.IsEmpty || CompareKey(range.From.Span, tuple) < (range.FromInclusive ? 1 : 0))
+        && (range.To.IsEmpty || CompareKey(range.To.Span, tuple) > (range.ToInclusive ? -1 : 0));
+
+    private int CompareKey(ReadOnlySpan<byte> bound, ReadOnlySpan<byte> tuple)
+    {
+        int count = key.CheckKey(bound);
+        fixed (byte* bytes = bound, row = tuple)
+        {
+            byte* first = bytes;
+            RawTuple.ArrayHead(ref first);
+            return Math.Sign(key.CompareKey(first, count, row, known: 0));
+        }
+    }
 }

@@ -3,11 +3,12 @@ using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
+using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>
-/// A client of a <see cref="SpreadBank"/> that inserts, updates and deletes many rows by one statement each.
+/// A client of a <see cref="SpreadBank"/> that inserts, updates, upserts and deletes many rows by one statement each.
 /// Its keys are new, so a duplicate key fails the run. Batches are small, so that each statement needs several.
 /// </summary>
 internal sealed class SpreadBulk(SpreadBank bank)
@@ -52,8 +53,10 @@ internal sealed class SpreadBulk(SpreadBank bank)
         using Transaction home = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
         long[] passing = [.. ids.Take(BatchRows).Select(id => id + (1L << 40))];
-        await SpreadBank.RunAsync(home, sharded, kill, () => Insert(sharded, [.. ids, .. passing]));
-        await SpreadBank.RunAsync(home, sharded, kill, () => Change(sharded, ids, deletes: false), needsView: true);
+        ILookup<int, long> thirds = ids.Index().ToLookup(id => id.Index % 3, id => id.Item);
+        await SpreadBank.RunAsync(home, sharded, kill, () => Insert(sharded, [.. thirds[0], .. thirds[1], .. passing]));
+        await SpreadBank.RunAsync(home, sharded, kill, () => Change(sharded, [.. thirds[0]], deletes: false), needsView: true);
+        await SpreadBank.RunAsync(home, sharded, kill, () => Upsert(sharded, [.. ids.Except(thirds[0])], [.. thirds[2]]));
         await SpreadBank.RunAsync(home, sharded, kill, () => Change(sharded, passing, deletes: true), needsView: true);
         await database.WaitDurableAsync(await sharded.CommitAsync(), CancellationToken.None);
     }
@@ -84,10 +87,29 @@ internal sealed class SpreadBulk(SpreadBank bank)
         return default;
     }
 
+    /// <param name="fresh">The ids that have no row yet.</param>
+    private static WriteResult Upsert(IShardedTransaction sharded, long[] ids, long[] fresh)
+    {
+        ReadOnlyMemory<byte>[] rows = [.. ids.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id, 0))];
+        Task? wait = sharded.UpsertAll(Table, rows, new UpsertRule(Arbiter: 0, Locks: true), out UpsertOutcome[] outcomes);
+        WriteResult result = wait is null ? default : new WriteResult(WriteOutcome.MustWait, Wait: wait);
+        for (int i = 0; i < ids.Length && result.Outcome == WriteOutcome.Done; i++)
+        {
+            bool isNew = fresh.Contains(ids[i]);
+            Assert.True(i >= outcomes.Length || outcomes[i].IsInserted == isNew, $"wrong outcome of the upsert of {ids[i]}");
+            result = !isNew ? sharded.Update(Table, TestTables.Tuple(ids[i]), rows[i].Span)
+                : i >= outcomes.Length ? sharded.Insert(Table, rows[i].Span)
+                : default;
+        }
+
+        sharded.Settle();
+        return result;
+    }
+
     private static WriteResult Change(IShardedTransaction sharded, long[] ids, bool deletes)
     {
         WriteResult result = sharded.LockAllFound(
-            Table, [.. ids.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))], RowLockMode.Update, out _);
+            Table, [.. ids.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))], RowLockMode.Update, out _, deletes);
         for (int i = 0; i < ids.Length && result.Outcome == WriteOutcome.Done; i++)
         {
             byte[] key = TestTables.Tuple(ids[i]);

@@ -248,8 +248,11 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
     public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode) =>
         CallAsync("lock", () => branch.LockAsync(spaceId, primaryKey, asFound, OnTheWire(mode)));
 
-    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode) =>
-        CallAsync("lock", () => branch.LockAllAsync(spaceId, primaryKeys, OnTheWire(mode)));
+    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode, LockPurpose purpose) =>
+        CallAsync("lock", () => branch.LockAllAsync(spaceId, primaryKeys, OnTheWire(mode), hasTicket ? purpose : LockPurpose.Found));
+
+    public ValueTask<BranchAnswer> UpsertAllAsync(uint spaceId, ReadOnlyMemory<byte> tuples, UpsertRule rule) =>
+        CallAsync("upsert", () => branch.UpsertAllAsync(spaceId, tuples, rule));
 
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {

@@ -17,6 +17,9 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>Joins that are to be made at home, because places could not make them: only what is below them is looked at.</summary>
     private readonly HashSet<PlanNode> atHome = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>What sets the cells of the correlated plan that is being rewritten; null outside of one.</summary>
+    private (OuterRows Rows, IReadOnlyList<OuterBinding> Bindings)? outer;
+
     /// <summary>False while the places lack the transaction's types or tables. They then give tuples as they are stored.</summary>
     public bool KnowDefinitions { get; init; } = true;
 
@@ -41,7 +44,20 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Rewrite(PlanNode node, bool isOrdered)
     {
         StackGuard.Check();
-        return Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
+        return outer is var (rows, bindings) && rows.ProbeOf(node, bindings) is { } probe
+            ? Correlated(node, isOrdered, null, []) with { Probe = probe }
+            : Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
+    }
+
+    /// <summary>Rewrites a plan that runs once for each outer row.</summary>
+    /// <param name="rows">Null if these are not read ahead.</param>
+    private PlanNode Correlated(PlanNode plan, bool isOrdered, OuterRows? rows, IReadOnlyList<OuterBinding> bindings)
+    {
+        (OuterRows, IReadOnlyList<OuterBinding>)? before = outer;
+        outer = rows is null || bindings.Count == 0 ? null : (rows, bindings);
+        PlanNode rewritten = Rewrite(plan, isOrdered);
+        outer = before;
+        return rewritten;
     }
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
@@ -54,8 +70,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         TopNNode top => TopN(top),
         LimitNode { TieKeys: null, Count: not null } limit => Limit(limit),
         ProjectNode { Input: TableScanNode } project => Project(project, isOrdered),
-        TableScanNode scan => Scan(scan, isOrdered) ?? Placed(scan.Filter is null ? scan : scan with { Filter = Inner(scan.Filter) }, scan.Table, PlacesOf([scan])),
-        _ when IsJoin(node) => Join(node, isOrdered),
+        TableScanNode scan => Scan(scan, isOrdered) ?? Tuples(scan),
+        _ when IsJoin(node) => Join(node, isOrdered) ?? Lifted(node, isOrdered),
         _ => null,
     } ?? Inputs(node, isOrdered);
 
@@ -156,10 +172,47 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         PlanNode node = query.Node(isOrdered ? query.AddOrder() : [], isMerged: true);
         if (query.Rest.Count > 0)
         {
-            node = new FilterNode(node, Inner(Conditions.Join([.. query.Rest])!)) { Estimate = scan.Estimate };
+            node = Filtered(node, [.. query.Rest], scan.Estimate);
         }
 
         return Cut(node, scan.Ordinals.Count);
+    }
+
+    /// <summary>A scan of whole tuples. Its conditions from the first one with a probe on stand above it, so that it can be read ahead.</summary>
+    private PlanNode Tuples(TableScanNode scan)
+    {
+        (BoundExpression? own, BoundExpression[] above) = scan is PointGetNode ? (scan.Filter, []) : Divide(scan.Filter);
+        PlanNode node = Placed(scan with { Filter = own is null ? null : Inner(own, null) }, scan.Table, PlacesOf([scan]));
+        return above.Length == 0 ? node : Filtered(node, above, scan.Estimate);
+    }
+
+    /// <summary>The same for an inner join at the home. Null if it has no such condition.</summary>
+    private FilterNode? Lifted(PlanNode join, bool isOrdered)
+    {
+        (PlanNode Join, BoundExpression[] Above) parts = join switch
+        {
+            HashJoinNode { Kind: JoinKind.Inner } n when Divide(n.Residual) is var (own, above) => (n with { Residual = own }, above),
+            IndexLookupJoinNode { Kind: JoinKind.Inner } n when Divide(n.Condition) is var (own, above) =>
+                (n with { Condition = own }, above),
+            _ => (join, []),
+        };
+        return parts.Above.Length == 0 ? null : Filtered(Inputs(parts.Join, isOrdered), parts.Above, join.Estimate);
+    }
+
+    /// <summary>Splits a condition before its first term with a probe.</summary>
+    private (BoundExpression? Before, BoundExpression[] Later) Divide(BoundExpression? condition)
+    {
+        BoundExpression[] terms = condition is BoundAnd and ? [.. and.Operands] : condition is null ? [] : [condition];
+        int first = Array.FindIndex(terms, new OuterRows(isSpread).Serves);
+        return first < 0 ? (condition, []) : (Conditions.Join(terms[..first]), terms[first..]);
+    }
+
+    /// <param name="input">It has been rewritten.</param>
+    private FilterNode Filtered(PlanNode input, BoundExpression[] terms, PlanEstimate estimate)
+    {
+        var rows = new OuterRows(isSpread);
+        BoundExpression condition = Inner(Conditions.Join(terms)!, rows);
+        return new FilterNode(rows.Mark(input), condition) { Estimate = estimate };
     }
 
     /// <summary>Takes columns away that were only there for the order.</summary>
@@ -200,14 +253,49 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     }
 
     /// <summary>The same expression, with plans of subqueries that were looked at.</summary>
-    private BoundExpression Inner(BoundExpression expression) =>
-        ExpressionRewriter.Rewrite(expression, part => part is SubPlanExpression inner ? inner with { Plan = Rewrite(inner.Plan, true) } : null);
+    /// <param name="rows">Those that it is evaluated over; null if they are not read ahead.</param>
+    private BoundExpression Inner(BoundExpression expression, OuterRows? rows) => ExpressionRewriter.Rewrite(
+        expression, part => part is SubPlanExpression inner ? inner with { Plan = Correlated(inner.Plan, true, rows, inner.Bindings) } : null);
+
+    /// <summary>The same for a node that evaluates subqueries over each row of an input. These come first, and may mark the input.</summary>
+    private PlanNode WithSubqueries(PlanNode node, bool isOrdered, OuterRows rows) => node switch
+    {
+        FilterNode n => n with { Condition = Inner(n.Condition, rows), Input = rows.Mark(Rewrite(n.Input, isOrdered)) },
+        ProjectNode n => n with
+        {
+            Outputs = [.. n.Outputs.Select(output => output with { Expression = Inner(output.Expression, rows) })],
+            Input = rows.Mark(Rewrite(n.Input, isOrdered)),
+        },
+        AggregateNode n => n with
+        {
+            Keys = [.. n.Keys.Select(key => key with { Expression = Inner(key.Expression, rows) })],
+            Aggregates = [.. n.Aggregates.Select(call => call with
+            {
+                Arguments = [.. call.Arguments.Select(value => Inner(value, call.KeyArguments == 0 ? rows : null))],
+                Filter = call.Filter is null ? null : Inner(call.Filter, rows),
+            })],
+            Input = rows.Mark(Rewrite(n.Input, n.Sorted || n.Aggregates.Any(FragmentFrom.NeedsOrder))),
+        },
+        NestedLoopJoinNode n => n with
+        {
+            Right = n.Bindings.Count == 0 ? Rewrite(n.Right, isOrdered) : Correlated(n.Right, isOrdered, rows, n.Bindings),
+            Left = rows.Mark(Rewrite(n.Left, isOrdered)),
+        },
+        UpdateNode n => Placed(
+            n with
+            {
+                Assignments = [.. n.Assignments.Select(one => one with { Value = Inner(one.Value, rows) })],
+                Source = rows.Mark(Rewrite(n.Source, false)),
+            },
+            n.Table, "each row's"),
+        _ => node,
+    };
 
     /// <summary>The same node over inputs that were looked at.</summary>
     private PlanNode Inputs(PlanNode node, bool isOrdered) => node switch
     {
-        FilterNode n => n with { Input = Rewrite(n.Input, isOrdered), Condition = Inner(n.Condition) },
-        ProjectNode n => n with { Input = Rewrite(n.Input, isOrdered), Outputs = [.. n.Outputs.Select(output => output with { Expression = Inner(output.Expression) })] },
+        FilterNode or ProjectNode or AggregateNode or NestedLoopJoinNode or UpdateNode =>
+            WithSubqueries(node, isOrdered, new OuterRows(isSpread)),
         ProjectSetNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         SortNode n => n with { Input = Rewrite(n.Input, false) },
         TopNNode n => n with { Input = Rewrite(n.Input, false) },
@@ -215,7 +303,6 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         DistinctNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         DistinctOnNode n => n with { Input = Rewrite(n.Input, true) },
         MaterialiseNode n => n with { Input = Rewrite(n.Input, isOrdered) },
-        AggregateNode n => n with { Input = Rewrite(n.Input, n.Sorted || n.Aggregates.Any(FragmentFrom.NeedsOrder)) },
         WindowNode n => n with { Input = Rewrite(n.Input, true) },
         _ => LargeInputs(node, isOrdered),
     };
@@ -226,7 +313,6 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         return node switch
         {
             HashJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
-            NestedLoopJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
             IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for the keys"),
             AppendNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered))] },
             PartitionScanNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered || n.Order.Count > 0))] },
@@ -237,7 +323,6 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             LockRowsNode { Wait: RowLockWait.SkipLocked } n => n with { Input = Inputs(n.Input, true) },
             LockRowsNode n => n with { Input = Rewrite(n.Input, true) },
             InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
-            UpdateNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
             DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
             MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
             PointUpdateNode n => Placed(n, n.Table, "by the key"),

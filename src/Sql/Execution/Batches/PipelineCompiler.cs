@@ -90,6 +90,7 @@ internal sealed class PipelineCompiler(
     private Pipeline? Make(PlanNode node) => node switch
     {
         TableScanNode { Lookup: not null } => null,
+        _ when node.Window is not null || node.Children.Any(input => input.Window is not null) => null,
         FullScanNode { Table.PrimaryIndex: not null } scan => Scan(scan, context => context.OpenCursor(scan.Table.SpaceId, 0, KeyRange.All, false)),
         IndexScanNode { Range.IsContiguous: true } scan => IndexScan(scan),
         PartitionScanNode scan when PartitionBatches.ScansOf(scan) is { } scans => PartitionScan(scan, scans),

@@ -24,7 +24,7 @@ internal sealed class ParentIndex(TableDef table, TableIndex index, int[] places
     /// <summary>Returns the position of the first parent that is not in the statement's view, or -1. No value is NULL.</summary>
     public int FindMissing(IEnumerable<Datum[]> parents, Transaction transaction, SpreadRows? spread)
     {
-        List<ReadOnlyMemory<byte>> keys = [.. parents.Select(values => (ReadOnlyMemory<byte>)WriteProbe(values).ToArray())];
+        List<ReadOnlyMemory<byte>> keys = ProbesOf(parents);
         return spread?.Find(table.SpaceId) is { } found
             ? spread.Transaction.FindMissing(found, index.Storage.Id, keys)
             : keys.FindIndex(key => !transaction.TryGet(table.SpaceId, index.Storage.Id, key.Span, out _));
@@ -45,6 +45,18 @@ internal sealed class ParentIndex(TableDef table, TableIndex index, int[] places
         return wait is null && !isFound && keepsView ? throw WriteTarget.SerializationFailure() : wait;
     }
 
+    /// <summary>As <see cref="Lock"/> for many parents in a primary key, with one request to each place.</summary>
+    /// <param name="areFound">Where this is false, <see cref="Lock"/> has to decide.</param>
+    public Task? LockAll(IEnumerable<Datum[]> parents, ExecutionContext context, out bool[] areFound)
+    {
+        List<ReadOnlyMemory<byte>> keys = ProbesOf(parents);
+        areFound = new bool[keys.Count];
+        return context.Spread?.Find(table.SpaceId) is { } spread
+            && !(context.Transaction.KeepsView && context.Spread.Transaction.FindMissing(spread, 0, keys) >= 0)
+                ? context.Spread.Transaction.ShareKeys(spread, keys, out areFound)
+                : null;
+    }
+
     /// <summary>The bucket in which <see cref="Lock"/> looks for these values.</summary>
     public int BucketOf(Datum[] values)
     {
@@ -52,6 +64,9 @@ internal sealed class ParentIndex(TableDef table, TableIndex index, int[] places
         keyInIndex ??= spread.KeyInIndex(index.Ordinals) ?? [];
         return keyInIndex.Length == 0 ? SpreadTable.AllBuckets : BucketHash.Of(WriteProbe(values), keyInIndex, spread.BucketCount);
     }
+
+    private List<ReadOnlyMemory<byte>> ProbesOf(IEnumerable<Datum[]> parents) =>
+        [.. parents.Select(values => (ReadOnlyMemory<byte>)WriteProbe(values).ToArray())];
 
     private ReadOnlySpan<byte> WriteProbe(Datum[] values)
     {

@@ -35,6 +35,8 @@ internal sealed class ParentIndexes
         routePlaces = [.. parent.Partition!.RouteKeys().Select(part => part is BoundSlot slot ? columns.IndexOf(slot.Slot) : -1)];
     }
 
+    public bool ArePrimary => index.IsPrimary;
+
     /// <summary>The indexes of all spaces that hold parents.</summary>
     public IEnumerable<ParentIndex> All => only is not null ? [only] : parent.Partition!.Leaves.Select(Of).Distinct();
 

@@ -41,7 +41,7 @@ internal sealed class RoutedChangeRun(RoutedChangeShape shape, ExecutionContext 
 
     public override long AffectedRows => leaves.Values.Sum(run => run.AffectedRows);
 
-    public override Task? ChangeMatched(Datum[] row) => RunOf(row)!.ChangeMatched(row);
+    public override Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest) => RunOf(row)!.ChangeMatched(row, latest);
 
     public override Task? Take(RowSource source) => RunOf(source.Row)?.Take(source);
 

@@ -51,6 +51,8 @@ internal sealed class RoutedInsertRun : InsertingRun
         row = new Datum[shape.Rows.Values.Length];
     }
 
+    public override long AffectedRows => leaves.Values.Sum(leaf => leaf.Run.AffectedRows);
+
     public override int FailedAt => failedAt ?? taken;
 
     public override bool HasPending => leaves.Values.Any(leaf => leaf.Run.HasPending);
@@ -62,7 +64,6 @@ internal sealed class RoutedInsertRun : InsertingRun
         Task? wait = Watched(leaf, static (run, values) => run.Insert(values));
         if (leaf.Run.AffectedRows > before)
         {
-            AffectedRows++;
             leaf.Places?.Add(taken);
         }
 

@@ -519,8 +519,8 @@ internal sealed class NestedLoopSource : RowSource
 /// <summary>What index lookup joins are made of.</summary>
 internal sealed record IndexLookupShape(JoinKind Kind, ScanShape Scan, KeyShape Key, bool IsPoint, Evaluator? Condition, int LeftWidth)
 {
-    /// <summary>True when left rows may be computed before they are asked for.</summary>
-    public bool MayReadAhead { get; init; }
+    /// <summary>How far left rows may be computed before they are asked for.</summary>
+    public ReadAhead ReadAhead { get; init; }
 }
 
 /// <summary>For each left row the rows of a table by an index.</summary>

@@ -89,6 +89,9 @@ internal sealed class PointGetSource : RowSource
         Row = new Datum[shape.Width];
     }
 
+    /// <summary>Null unless it reads these instead of the table.</summary>
+    public FetchedRows? Fetched { get; init; }
+
     public override bool MoveNext()
     {
         if (done)
@@ -97,6 +100,11 @@ internal sealed class PointGetSource : RowSource
         }
 
         done = true;
+        if (Fetched is not null)
+        {
+            return Fetched.Only is { IsEmpty: false } only && shape.TryRead(only, Row, context);
+        }
+
         TupleWriter writer = context.Writer;
         return key.TryWrite([], writer, context)
             && context.TryGet(shape.SpaceId, shape.IndexId, writer.Written, out ReadOnlySpan<byte> tuple)
@@ -159,6 +167,9 @@ internal sealed class IndexScanSource : RowSource
     /// <summary>Null unless the scan has a lookup.</summary>
     public NarrowedScan? Narrowed { get; init; }
 
+    /// <summary>Null unless it reads these instead of the table.</summary>
+    public FetchedRows? Fetched { get; init; }
+
     private bool HasPartner(ReadOnlySpan<byte> tuple)
     {
         if (Partners is not var (key, table))
@@ -200,7 +211,7 @@ internal sealed class IndexScanSource : RowSource
             next = ranges.Current;
         }
 
-        cursor = context.OpenCursor(shape.SpaceId, shape.IndexId, next, descending);
+        cursor = Fetched?.Open(next, descending) ?? context.OpenCursor(shape.SpaceId, shape.IndexId, next, descending);
         return true;
     }
 

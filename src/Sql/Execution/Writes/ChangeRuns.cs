@@ -19,9 +19,6 @@ internal sealed record ChangeShape(WriteTarget Target, ChangedRowsShape Rows, Ro
 /// </summary>
 internal sealed class ChangeRun : ChangingRun
 {
-    /// <summary>Owners answer a batch of locks with the rows, so the width of one batch's rows sets the size of the next.</summary>
-    private const int FirstBatchRows = 64, MostBatchRows = 1000, BatchBytes = 256 << 10;
-
     private readonly ChangeShape shape;
     private readonly bool isDelete;
     private readonly TupleWriter key = new();
@@ -31,8 +28,7 @@ internal sealed class ChangeRun : ChangingRun
     private readonly FoundKeys seen;
 
     /// <summary>For a spread table, many rows are changed at a time: each question to another place takes its time.</summary>
-    private readonly (SpreadTable Table, List<Datum[]> Rows, List<ReadOnlyMemory<byte>> Keys)? batch;
-    private int batchRows = FirstBatchRows;
+    private readonly FoundRows? batch;
 
     public ChangeRun(ChangeShape shape, ExecutionContext context)
         : base(shape.Rows, shape.Target.Triggers, context)
@@ -42,7 +38,7 @@ internal sealed class ChangeRun : ChangingRun
         values = new Datum[shape.Rows.Assignments.Length];
         whole = new Datum[shape.Target.Width + (shape.Rows.Returning.Length > 0 ? shape.Rows.Source.Width : 0)];
         seen = new FoundKeys(shape.Rows.MayRepeat);
-        batch = context.Spread?.Find(shape.Target.SpaceId) is { } table ? (table, [], []) : null;
+        batch = FoundRows.Of(shape.Target.SpaceId, context);
     }
 
     public override Task? Take(RowSource source)
@@ -53,22 +49,41 @@ internal sealed class ChangeRun : ChangingRun
             return null;
         }
 
-        if (batch is not var (_, rows, keys))
+        if (batch is null)
         {
             return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
         }
 
-        rows.Add(KeptRows.Take(source));
-        keys.Add(key.Written.ToArray());
-        return rows.Count == batchRows ? Complete() : null;
+        batch.Add(KeptRows.Take(source), key.Written);
+        return batch.IsFull ? Complete() : null;
     }
 
-    public override Task? Complete() => batch is var (table, rows, keys) && rows.Count > 0 ? Change(table, rows, keys) : null;
+    public override Task? Complete()
+    {
+        if (batch is null)
+        {
+            return null;
+        }
 
-    public override Task? ChangeMatched(Datum[] row)
+        Task? wait = batch.Lock(isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate, isDelete, out var latest);
+        ComingRows coming = ComingRows.Show(batch.Rows, shape.Rows.Window, Context);
+        for (int i = 0; i < batch.Rows.Count && wait is null; i++)
+        {
+            Context.CheckCancelled();
+            coming.Next = i + 1;
+            key.Output.Clear();
+            key.WriteRaw(batch.Keys[i].Span);
+            wait = isDelete ? Delete(batch.Rows[i], latest[i].Span) : Update(batch.Rows[i], latest[i].Span);
+        }
+
+        batch.Clear();
+        return wait;
+    }
+
+    public override Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest)
     {
         shape.Rows.Locator.WriteKey(row, key);
-        if (LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) is { } wait)
+        if (latest.IsEmpty && LockFound(shape.Target, key.Written, out latest) is { } wait)
         {
             return wait;
         }
@@ -76,26 +91,6 @@ internal sealed class ChangeRun : ChangingRun
         shape.WholeRow?.Decode(latest, whole);
         shape.Target.Guard(CheckKind.TakenRow, whole, Context);
         return isDelete ? Delete(row, latest) : Update(row, latest);
-    }
-
-    private Task? Change(SpreadTable table, List<Datum[]> rows, List<ReadOnlyMemory<byte>> keys)
-    {
-        keys.ForEach(found => Context.RequireUnchanged(table.SpaceId, found.Span));
-        RowLockMode mode = isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate;
-        WriteResult locked = Context.Spread!.Transaction.LockAllFound(table, keys, mode, out IReadOnlyList<ReadOnlyMemory<byte>> latest);
-        Task? wait = Unless(locked, shape.Target, null);
-        for (int i = 0; i < rows.Count && wait is null; i++)
-        {
-            Context.CheckCancelled();
-            key.Output.Clear();
-            key.WriteRaw(keys[i].Span);
-            wait = isDelete ? Delete(rows[i], latest[i].Span) : Update(rows[i], latest[i].Span);
-        }
-
-        batchRows = (int)Math.Clamp((long)BatchBytes * rows.Count / (latest.Sum(tuple => (long)tuple.Length) + 1), 1, MostBatchRows);
-        rows.Clear();
-        keys.Clear();
-        return wait;
     }
 
     private Task? Update(Datum[] row, ReadOnlySpan<byte> latest)
@@ -270,90 +265,5 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         public const int Capacity = 4;
 
         private Datum first;
-    }
-}
-
-/// <summary>Compiled FOR UPDATE and FOR SHARE.</summary>
-/// <param name="Count">With SKIP LOCKED: rows to lock at most; rows that are skipped do not count. Null for all.</param>
-/// <param name="Offset">With SKIP LOCKED: locked rows to leave out.</param>
-internal sealed record LockRowsShape(CompiledNode Input, RowLocator[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
-{
-    public required RowLockMode Mode { get; init; }
-}
-
-/// <summary>FOR UPDATE and FOR SHARE: all rows are found and locked before the first is given.</summary>
-internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context) : WriteRun(context, [], shape.OutputCount)
-{
-    private readonly TupleWriter writer = new();
-
-    public override Task? Run()
-    {
-        long offset = LimitValues.Offset(shape.Offset, Context);
-        long count = LimitValues.Count(shape.Count, Context);
-        var kept = new KeptRows(Context);
-        using RowSource source = shape.Input.Open(Context);
-        while (kept.Rows.Count < count && source.MoveNext())
-        {
-            Context.CheckCancelled();
-            if (LockAll(source.Row, out bool skip) is { } wait)
-            {
-                return wait;
-            }
-
-            if (!skip && --offset < 0)
-            {
-                kept.Add(KeptRows.Take(source));
-            }
-        }
-
-        Returned = kept.Rows;
-        return null;
-    }
-
-    private Task? LockAll(Datum[] row, out bool skip)
-    {
-        skip = false;
-        foreach (RowLocator target in shape.Targets)
-        {
-            if (target.WriteKey(row, writer) is not { } table)
-            {
-                continue;
-            }
-
-            ReadOnlySpan<byte> key = writer.Written;
-            uint space = table.SpaceId;
-            if (Context.LeavesAlone(space, key) || Context.Changed.HasInside(space, key))
-            {
-                skip = true;
-                return null;
-            }
-
-            // NOWAIT and SKIP LOCKED concern only the locks of rows. A row's lock needs the table's, which DDL or the rebalancer may hold.
-            bool waits = shape.Waiting == RowLockWait.Wait;
-            if (!waits && Context.Transaction.LockTable(space, TableLockMode.Write).Wait is { } tableLock)
-            {
-                return tableLock;
-            }
-
-            WriteResult result = Context.LockFound(space, key, shape.Mode, waits, out _);
-            if (result.Outcome == WriteOutcome.MustWait && !waits)
-            {
-                skip = true;
-
-                // Only the home knows whether such a holder is still open. It repeats the statement after the error.
-                bool isUncertain = Context.Evaluation.IsAway && Context.Transaction.MayWaitForEnded(result.Wait!);
-                Context.Evaluation.NeedsHome |= isUncertain;
-                return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
-                    ? null
-                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{table.Name}\"");
-            }
-
-            if (WaitFor(result, null, null, Context) is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
     }
 }

@@ -12,6 +12,9 @@ internal sealed record ChangedRowsShape(CompiledNode Source, RowLocator Locator,
 
     /// <summary>Over the table's row, followed by the source's.</summary>
     public Evaluator[] Returning { get; init; } = [];
+
+    /// <summary>The state in which the subqueries of the assignments look for <see cref="ComingRows"/>; null if they do not.</summary>
+    public int? Window { get; init; }
 }
 
 /// <summary>
@@ -45,7 +48,8 @@ internal abstract class ChangingRun : WriteRun
     }
 
     /// <summary>Changes one row that MERGE has found, and that policies have not been asked about yet.</summary>
-    public abstract Task? ChangeMatched(Datum[] row);
+    /// <param name="latest">Its newest version if it is locked already; else empty.</param>
+    public abstract Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest);
 
     /// <summary>Changes the row that a source has found, or keeps it for <see cref="Complete"/>.</summary>
     public abstract Task? Take(RowSource source);

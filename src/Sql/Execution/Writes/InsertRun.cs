@@ -16,6 +16,7 @@ internal sealed class InsertRun : InsertingRun
     private readonly TupleWriter tuple = new();
     private readonly TupleWriter key = new();
     private readonly PendingInserts? pending;
+    private readonly PendingUpserts? upserts;
     private FoundKeys? touched;
 
     /// <summary>The row has met a lock behind its BEFORE triggers. COPY gives it again, and they must not fire twice.</summary>
@@ -26,14 +27,18 @@ internal sealed class InsertRun : InsertingRun
     {
         this.shape = shape;
         row = new Datum[shape.Target.Width];
-        pending = shape.Rows.Action == ConflictAction.Fail && !context.CallsRoutines && context.Spread?.Find(shape.Target.SpaceId) is { } table ? new PendingInserts(table, shape.Target, context) : null;
+        if (context.Spread?.Find(shape.Target.SpaceId) is { } table && !context.CallsRoutines)
+        {
+            pending = shape.Rows.Action == ConflictAction.Fail ? new PendingInserts(table, shape.Target, context) : null;
+            upserts = PendingUpserts.RuleOf(shape, context) is { } rule ? new PendingUpserts(table, rule, context, Finish) : null;
+        }
     }
 
     public override int FailedAt => pending?.FailedAt ?? (int)AffectedRows;
 
-    public override bool HasPending => pending is { Count: > 0 };
+    public override bool HasPending => pending is { Count: > 0 } || upserts is { Count: > 0 };
 
-    public override Task? Complete() => pending?.Send();
+    public override Task? Complete() => pending?.Send() ?? upserts?.Send();
 
     public override Task? Insert(Datum[] from)
     {
@@ -73,35 +78,48 @@ internal sealed class InsertRun : InsertingRun
     {
         shape.Target.CompleteNew(row, Context);
         shape.Target.WriteTuple(row, tuple, Context.Transaction);
-        if (pending is not null)
-        {
-            Task? full = pending.Add(tuple.Written);
-            if (full is null)
-            {
-                AffectedRows++;
-                shape.Target.NoteInserted(row, tuple.Written, Context);
-                Return(row);
-            }
+        return pending is not null ? pending.Add(tuple.Written) ?? Inserted()
+            : upserts is not null ? upserts.Add(row, tuple.Written)
+            : WriteAlone();
+    }
 
-            return full;
-        }
-
+    private Task? WriteAlone()
+    {
         WriteResult result = shape.Target.Insert(tuple.Written, shape.Rows.Action, shape.Rows.Arbiter, Context);
-        if (result.Outcome == WriteOutcome.Duplicate && shape.Rows.Action != ConflictAction.Fail)
+        return result.Outcome == WriteOutcome.Duplicate && shape.Rows.Action != ConflictAction.Fail
+            ? Resolve(result.Index)
+            : Unless(result, shape.Target, row) ?? Inserted();
+    }
+
+    /// <summary>Completes a row of <see cref="PendingUpserts"/>.</summary>
+    private Task? Finish(Datum[] values, ReadOnlyMemory<byte> written, UpsertOutcome? outcome)
+    {
+        values.CopyTo(row, 0);
+        tuple.Output.Clear();
+        tuple.WriteRaw(written.Span);
+        if (outcome is not var (isInserted, taken))
         {
-            return Resolve(result.Index);
+            return WriteAlone();
         }
 
-        Task? wait = Unless(result, shape.Target, row);
-        if (wait is null)
+        if (isInserted || shape.Rows.Action == ConflictAction.Nothing)
         {
-            AffectedRows++;
-            Touch();
-            shape.Target.NoteInserted(row, tuple.Written, Context);
-            Return(row);
+            return isInserted ? Inserted() : null;
         }
 
-        return wait;
+        shape.Target.WriteKeyOf(taken.Span, key);
+        return shape.Rows.Action == ConflictAction.Replace
+            ? Replace(shape.Target.Table.PrimaryIndex!, key.Written.ToArray(), taken.Span)
+            : Update(key.Written.ToArray(), taken.Span);
+    }
+
+    private Task? Inserted()
+    {
+        AffectedRows++;
+        Touch();
+        shape.Target.NoteInserted(row, tuple.Written, Context);
+        Return(row);
+        return null;
     }
 
     /// <summary>DO UPDATE must not meet a row that the same command wrote.</summary>
@@ -200,15 +218,7 @@ internal sealed class InsertRun : InsertingRun
         WriteResult result = index.IsPrimary
             ? shape.Target.Update(takenKey, tuple.Written, Context)
             : shape.Target.Insert(tuple.Written, ConflictAction.Fail, null, Context);
-        Task? wait = Unless(result, shape.Target, row);
-        if (wait is null)
-        {
-            AffectedRows++;
-            shape.Target.NoteInserted(row, tuple.Written, Context);
-            Return(row);
-        }
-
-        return wait;
+        return Unless(result, shape.Target, row) ?? Inserted();
     }
 
     /// <summary>DO UPDATE SET over the row in the way (first half) and the proposed row (second half).</summary>

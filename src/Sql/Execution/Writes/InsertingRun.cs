@@ -18,6 +18,9 @@ internal sealed record InsertedRows(CompiledNode? Source, Evaluator[] Values)
     public Evaluator? Where { get; init; }
 
     public Evaluator[] Returning { get; init; } = [];
+
+    /// <summary>A row's conflict may be resolved after later rows were computed, because nothing can notice that.</summary>
+    public bool MayDefer { get; init; }
 }
 
 /// <summary>

@@ -1,11 +1,16 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
 
 /// <summary>Compiled MERGE.</summary>
-internal sealed record MergeShape(CompiledNode Source, RowLocator Locator, MergeClauseShape[] Clauses);
+internal sealed record MergeShape(CompiledNode Source, RowLocator Locator, MergeClauseShape[] Clauses)
+{
+    /// <summary>The table, if it has one space and the clauses of later rows may be chosen before a row is written. Else null.</summary>
+    public uint? BatchedSpace { get; init; }
+}
 
 /// <summary>One compiled WHEN.</summary>
 /// <param name="Begin">Gives an <see cref="InsertingRun"/>, a <see cref="ChangingRun"/>, or null for DO NOTHING.</param>
@@ -16,18 +21,15 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
 {
     private readonly TupleWriter key = new();
     private readonly Dictionary<uint, FoundKeys> changed = [];
+    private readonly MergeBatch? batch = !context.CallsRoutines && shape.BatchedSpace is { } space
+        && context.Spread?.Find(space) is { } table ? new MergeBatch(table, context) : null;
 
     public override Task? Run()
     {
         WriteRun?[] actions = BeginActions();
-        using RowSource source = shape.Source.Open(Context);
-        while (source.MoveNext())
+        if ((TakeAll(actions) ?? batch?.Apply()) is { } blocked)
         {
-            Context.CheckCancelled();
-            if (Apply(source.Row, actions) is { } wait)
-            {
-                return wait;
-            }
+            return blocked;
         }
 
         AffectedRows = actions.Sum(action => action?.AffectedRows ?? 0);
@@ -55,19 +57,57 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
         return actions;
     }
 
-    private Task? Apply(Datum[] row, WriteRun?[] actions)
+    private Task? TakeAll(WriteRun?[] actions)
     {
+        try
+        {
+            using RowSource source = shape.Source.Open(Context);
+            Task? wait = null;
+            while (wait is null && source.MoveNext())
+            {
+                Context.CheckCancelled();
+                wait = Take(source, actions);
+            }
+
+            return wait;
+        }
+        catch (DbException error) when (batch is { IsEmpty: false } && DataErrors.Include(error))
+        {
+            // The earlier rows come first, with an error of their own or a lock to wait for.
+            if (batch.Apply() is { } wait)
+            {
+                return wait;
+            }
+
+            throw;
+        }
+    }
+
+    private Task? Take(RowSource source, WriteRun?[] actions)
+    {
+        Datum[] row = source.Row;
         TableDef? holder = shape.Locator.WriteKey(row, key);
         bool isMatched = holder is not null;
         int first = Array.FindIndex(shape.Clauses, clause => clause.IsMatched == isMatched && clause.Condition?.Holds(row, Context) != false);
-        return (first < 0 ? null : actions[first]) switch
+        if (first < 0 || actions[first] is not { } action)
         {
-            null => null,
-            InsertingRun insert => insert.Insert(row),
-            ChangingRun change when IsFirstChange(holder!.SpaceId) => change.ChangeMatched(row),
-            _ => throw new DbException(
-                SqlStates.CardinalityViolation, "MERGE command cannot affect row a second time", hint: "Ensure that not more than one source row matches any one target row."),
-        };
+            return null;
+        }
+
+        if (action is ChangingRun && !IsFirstChange(holder!.SpaceId))
+        {
+            throw new DbException(
+                SqlStates.CardinalityViolation, "MERGE command cannot affect row a second time",
+                hint: "Ensure that not more than one source row matches any one target row.");
+        }
+
+        if (batch is null)
+        {
+            return action is ChangingRun change ? change.ChangeMatched(row, latest: default) : ((InsertingRun)action).Insert(row);
+        }
+
+        batch.Add(KeptRows.Take(source), action, shape.Clauses[first].Action == MergeAction.Delete, key.Written);
+        return batch.IsFull ? batch.Apply() : null;
     }
 
     private bool IsFirstChange(uint space) =>

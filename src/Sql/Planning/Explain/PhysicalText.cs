@@ -71,6 +71,11 @@ internal static class PhysicalText
             Add(child, inner, "", costs, statistics, lines);
         }
 
+        if (node.Probe is { Local: var local } && statistics?.Of(local).Loops > 0)
+        {
+            Add(local, inner, "Over rows that were fetched for many keys", costs, statistics, lines);
+        }
+
         if (node is TogetherNode { Apart: var apart } together && statistics?.Of(apart).Loops > 0)
         {
             string why = together.Exchanges.Count == 0 ? "the rows were not together, or too many to be brought" : "the places could not exchange rows, or these were too many";

@@ -14,15 +14,18 @@ internal sealed class KeyRows(
     /// <summary>This many parents are found within microseconds.</summary>
     private const int BriefKeys = 8;
 
+    /// <summary>An owner borrows a cut for each query without keys. That costs as much as locking this many parents.</summary>
+    private const int KeysWorthCuts = 64;
+
     private const int KeysAtATime = 1000;
 
     /// <summary>Locks the parents of the values. Returns the values without a parent, or null when there are none.</summary>
     /// <param name="areOfChild">The values have the child's types.</param>
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
-        // An owner cannot run the query for many parents, which has no short list of keys.
         (bool areMany, bool isSpread) = (all.Count > BriefKeys, spread.IsAnySpread(link.ParentHolders));
-        if (areMany && isSpread && direct is null && !transaction.Storage!.KeepsView)
+        bool locksByKeys = areMany && isSpread && link.Indexes.ArePrimary && !transaction.HasOlderMembers();
+        if (isSpread && !locksByKeys && all.Count > (direct is null ? BriefKeys : KeysWorthCuts) && !transaction.Storage!.KeepsView)
         {
             all = await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false);
         }
@@ -32,6 +35,7 @@ internal sealed class KeyRows(
         await KeepPlacesAsync(link.ParentHolders, isParent: true).ConfigureAwait(false);
         int? bucket = few is null ? null : BucketOf(link, few);
         ExecutionContext context = await runner.BeginByKeyAsync(link.ParentHolders, areMany, bucket);
+        all = locksByKeys ? await LockByKeysAsync(link, all, areOfChild, context) : all;
         List<Datum[]>? missing = null;
         for (int i = 0; i < all.Count; i++)
         {
@@ -94,8 +98,37 @@ internal sealed class KeyRows(
         && engine.State.Catalog.PartitionOf(table.Oid)?.Holders
             .ExceptBy(table.Holders.Select(one => one.SpaceId), one => one.SpaceId).Any() == true;
 
+    /// <summary>Locks parents by their primary keys, in batches. Returns the values whose parents it has not found.</summary>
+    private async ValueTask<List<Datum[]>> LockByKeysAsync(KeyLink link, List<Datum[]> all, bool areOfChild, ExecutionContext context)
+    {
+        List<Datum[]> rest = [];
+        foreach (Datum[][] some in all.Chunk(KeysAtATime))
+        {
+            evaluation.ThrowIfCancelled();
+            Datum[][] wanted = areOfChild ? Array.ConvertAll(some, values => link.ToParent(values, evaluation)) : some;
+            bool[] isFound = new bool[some.Length];
+            foreach (IGrouping<ParentIndex?, int> share in Enumerable.Range(0, some.Length).GroupBy(i => link.Indexes.For(wanted[i])))
+            {
+                bool[] areFound = [];
+                while (share.Key?.LockAll(share.Select(i => wanted[i]), context, out areFound) is { } wait)
+                {
+                    await runner.WaitLockAsync(wait);
+                }
+
+                foreach ((int i, bool found) in share.Zip(areFound))
+                {
+                    isFound[i] = found;
+                }
+            }
+
+            rest.AddRange(some.Where((_, i) => !isFound[i]));
+        }
+
+        return rest;
+    }
+
     /// <summary>
-    /// Saves a request to another replicaset for each parent: one query finds the parents, and a second one shows which still exist once
+    /// The same for any unique key, and for members of 0.2.0: one query finds the parents, and a second one shows which still exist once
     /// they are locked. Returns the values that this has not confirmed. Not for a transaction with a fixed snapshot.
     /// </summary>
     private async ValueTask<List<Datum[]>> LockManyParentsAsync(KeyLink link, List<Datum[]> all, bool areOfChild)

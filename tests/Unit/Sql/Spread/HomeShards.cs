@@ -160,7 +160,8 @@ internal sealed class HomeShards(Database database) : IShards
             Use(table, true).LockFound(table.SpaceId, primaryKey, mode, out tuple);
 
         public WriteResult LockAllFound(
-            SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+            SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
+            bool deletes)
         {
             var newest = new List<ReadOnlyMemory<byte>>();
             tuples = newest;
@@ -180,8 +181,17 @@ internal sealed class HomeShards(Database database) : IShards
         public Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest) =>
             Use(table, false).ShareKey(table.SpaceId, primaryKey, out latest);
 
-        public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
-            keys.Select(key => ShareKey(table, key.Span, out _)).FirstOrDefault(wait => wait is not null);
+        public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, out bool[] exist)
+        {
+            exist = new bool[keys.Count];
+            return keys.Select(key => ShareKey(table, key.Span, out _)).FirstOrDefault(wait => wait is not null);
+        }
+
+        public Task? UpsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, UpsertRule rule, out UpsertOutcome[] outcomes)
+        {
+            outcomes = []; // the caller writes each row alone
+            return null;
+        }
 
         public Task<IAdoptedPart> AdoptAsync(
             string owner, Guid block, int statements, IReadOnlyList<int> savepoints, CancellationToken cancel) =>

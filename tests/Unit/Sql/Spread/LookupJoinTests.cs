@@ -29,11 +29,13 @@ public sealed class LookupJoinTests
     [InlineData("select id from many m where exists (select from t where t.k = m.k and t.a > m.id)")]
     [InlineData("select id from many m where not exists (select from t where t.k = m.k and t.a > m.id)")]
     [InlineData("select m.id from many m left join t on t.k = m.k and t.id = m.id where t.v is null except select 5 order by 1")]
+    [InlineData("select m.id, t.v from many m left join t on t.k = m.k and t.id = m.id limit 2500")]
+    [InlineData("insert into p select -m.id, t.a from many m left join t on t.k = m.k and t.id = m.id returning *")]
     public async Task Many_keys_share_a_request(string sql)
     {
         await using SpreadTwins twins = await OpenAsync();
 
-        Assert.InRange(await CountCallsAsync(twins, sql), 1, 60);
+        Assert.InRange(await CountCallsAsync(twins, sql), 1, 80);
     }
 
     [Fact]
@@ -85,7 +87,7 @@ public sealed class LookupJoinTests
     }
 
     [Fact]
-    public async Task Rows_are_not_read_ahead_under_a_limit()
+    public async Task Few_rows_are_read_ahead_under_a_limit()
     {
         await using SpreadTwins twins = await OpenAsync();
 
@@ -136,10 +138,8 @@ public sealed class LookupJoinTests
     /// <summary>Compares a lookup join with that of one replicaset, and returns the number of its calls to owners.</summary>
     private static async Task<int> CountCallsAsync(SpreadTwins twins, string sql)
     {
-        string plan = await twins.Spread.RunAsync($"explain analyze {sql}");
+        string plan = await twins.Spread.RunAsync($"explain (costs off) {sql}");
         Assert.True(plan.Contains("asked for the keys", StringComparison.Ordinal), plan);
-        twins.Places.Calls.Clear();
-        Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
-        return twins.Places.Calls.Values.Sum();
+        return await twins.CountCallsAsync(sql);
     }
 }

@@ -57,6 +57,14 @@ internal sealed class SpreadTwins(SpreadPlaces places, SqlServer single) : IAsyn
         return expected;
     }
 
+    /// <summary>Compares a statement that succeeds, and returns the number of its calls to owners.</summary>
+    public async Task<int> CountCallsAsync(string sql)
+    {
+        places.Calls.Clear();
+        Assert.Matches(@"^(\(|$)", await RunAsync(sql));
+        return places.Calls.Values.Sum();
+    }
+
     /// <summary>Reading the table also brings the new definition to the owners, which must accept it.</summary>
     public async Task CompareAsync()
     {

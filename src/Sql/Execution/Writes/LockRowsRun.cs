@@ -1,0 +1,116 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>Compiled FOR UPDATE and FOR SHARE.</summary>
+/// <param name="Count">With SKIP LOCKED: rows to lock at most; rows that are skipped do not count. Null for all.</param>
+/// <param name="Offset">With SKIP LOCKED: locked rows to leave out.</param>
+internal sealed record LockRowsShape(
+    CompiledNode Input, RowLocator[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
+{
+    public required RowLockMode Mode { get; init; }
+}
+
+/// <summary>FOR UPDATE and FOR SHARE: all rows are found and locked before the first is given.</summary>
+internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context) : WriteRun(context, [], shape.OutputCount)
+{
+    private readonly TupleWriter writer = new();
+
+    /// <summary>The rows of a spread table that are not locked yet. A batch has one table, so locks keep their order.</summary>
+    private FoundRows? batch;
+
+    public override Task? Run()
+    {
+        long offset = LimitValues.Offset(shape.Offset, Context);
+        long count = LimitValues.Count(shape.Count, Context);
+        var kept = new KeptRows(Context);
+        using RowSource source = shape.Input.Open(Context);
+        while (kept.Rows.Count < count && source.MoveNext())
+        {
+            Context.CheckCancelled();
+            if (LockAll(source.Row, out bool skip) is { } wait)
+            {
+                return wait;
+            }
+
+            if (!skip && --offset < 0)
+            {
+                kept.Add(KeptRows.Take(source));
+            }
+        }
+
+        Returned = kept.Rows;
+        return LockBatch();
+    }
+
+    private Task? LockBatch()
+    {
+        Task? wait = batch?.Lock(shape.Mode, deletes: false, out _);
+        batch?.Clear();
+        return wait;
+    }
+
+    private Task? LockAll(Datum[] row, out bool skip)
+    {
+        skip = false;
+        foreach (RowLocator target in shape.Targets)
+        {
+            if (target.WriteKey(row, writer) is not { } table)
+            {
+                continue;
+            }
+
+            ReadOnlySpan<byte> key = writer.Written;
+            uint space = table.SpaceId;
+            if (Context.LeavesAlone(space, key) || Context.Changed.HasInside(space, key))
+            {
+                skip = true;
+                return null;
+            }
+
+            bool waits = shape.Waiting == RowLockWait.Wait;
+            if (waits && shape.Targets.Length == 1 && Context.Spread is not null)
+            {
+                if (batch?.SpaceId != space && LockBatch() is { } earlier)
+                {
+                    return earlier;
+                }
+
+                if ((batch = batch?.SpaceId == space ? batch : FoundRows.Of(space, Context)) is not null)
+                {
+                    batch.Add(row, key);
+                    return batch.IsFull ? LockBatch() : null;
+                }
+            }
+
+            // NOWAIT and SKIP LOCKED concern only the locks of rows. These need the table's, which DDL or the rebalancer may hold.
+            if (!waits && Context.Transaction.LockTable(space, TableLockMode.Write).Wait is { } tableLock)
+            {
+                return tableLock;
+            }
+
+            WriteResult result = Context.LockFound(space, key, shape.Mode, waits, out _);
+            if (result.Outcome == WriteOutcome.MustWait && !waits)
+            {
+                skip = true;
+
+                // Only the home knows whether such a holder is still open. It repeats the statement after the error.
+                bool isUncertain = Context.Evaluation.IsAway && Context.Transaction.MayWaitForEnded(result.Wait!);
+                Context.Evaluation.NeedsHome |= isUncertain;
+                return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
+                    ? null
+                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{table.Name}\"");
+            }
+
+            if (WaitFor(result, null, null, Context) is { } wait)
+            {
+                return wait;
+            }
+        }
+
+        return null;
+    }
+}
