@@ -44,12 +44,18 @@ internal sealed class LockClient(ICoordinator coordinator, Transaction home)
         operating.Release();
     }
 
+    /// <summary>False for a transaction that has begun to lock while a member ran 0.2.0. Its owners know only exclusive locks.</summary>
+    public bool LocksAtOwners()
+    {
+        Register();
+        return sites.HasFlag(LockSites.Owners);
+    }
+
     /// <summary>Makes a branch ready for a request that may take locks.</summary>
     public Place Admit(Place place)
     {
-        Register();
         place.ExpectLocks();
-        if (place.Ticket == 0 && sites.HasFlag(LockSites.Owners))
+        if (LocksAtOwners() && place.Ticket == 0)
         {
             GiveTicket(place);
         }

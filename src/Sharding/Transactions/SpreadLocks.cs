@@ -44,6 +44,11 @@ internal sealed class SpreadLocks(
         SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
         bool deletes)
     {
+        if (mode < RowLockMode.NoKeyUpdate && !Client.LocksAtOwners())
+        {
+            return LockEach(table, keys, mode, out tuples);
+        }
+
         var batch = new LockBatch(local, table.SpaceId, keys, mode, deletes ? LockPurpose.Delete : LockPurpose.Found);
         WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, batch.Locking), Cancel);
         tuples = batch.Tuples;
@@ -94,5 +99,20 @@ internal sealed class SpreadLocks(
                 return result;
             }
         }
+    }
+
+    private WriteResult LockEach(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+    {
+        var found = new ReadOnlyMemory<byte>[keys.Count];
+        WriteResult result = default;
+        for (int i = 0; i < found.Length && result.Outcome == WriteOutcome.Done; i++)
+        {
+            result = Lock(table, keys[i].Span, new RowLocking(mode, AsFound: true), waits: true, out ReadOnlySpan<byte> tuple);
+            found[i] = tuple.ToArray();
+        }
+
+        tuples = found;
+        return result;
     }
 }

@@ -17,6 +17,9 @@ internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSour
     /// <summary>True when running it again may give something else: volatile functions inside.</summary>
     public bool IsVolatile { get; } = isVolatile;
 
+    /// <summary>True when it reads a recursive union, which may have no end.</summary>
+    public bool IsRecursive { get; init; }
+
     /// <summary>True when it reads the work table of a recursive union that stands around it.</summary>
     public bool DependsOnRound => WorkTables.Length > 0;
 
@@ -65,6 +68,8 @@ internal sealed class MeasuredSource : RowSource
 
         return found;
     }
+
+    internal override void Expect(long rows) => inner.Expect(rows);
 
     internal override void Rescan()
     {

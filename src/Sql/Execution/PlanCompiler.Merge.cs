@@ -10,16 +10,17 @@ internal sealed partial class PlanCompiler
     {
         CompiledNode source = Node(merge.Source);
         var locator = new RowLocator(merge.Table, [.. merge.KeySlots]);
-        var shape = new MergeShape(source, locator, [.. merge.Clauses.Select(clause => MergeClause(merge, clause, source, locator))])
+        Evaluator?[] conditions = Traced(() => merge.Clauses.Select(clause => Optional(clause.Condition)).ToArray(), out bool isVolatile);
+        MergeClauseShape[] clauses = [.. merge.Clauses.Select((clause, i) => MergeClause(merge, clause, conditions[i], source, locator))];
+        var shape = new MergeShape(source, locator, clauses)
         {
-            BatchedSpace = merge.Table.IsRouted || source.IsVolatile || AnyIsVolatile(merge.Clauses.Select(clause => clause.Condition))
-                ? null
-                : merge.Table.SpaceId,
+            BatchedSpace = merge.Table.IsRouted || source.IsVolatile || isVolatile ? null : merge.Table.SpaceId,
         };
         return context => new MergeRun(shape, context);
     }
 
-    private MergeClauseShape MergeClause(MergeNode merge, BoundMergeClause clause, CompiledNode source, RowLocator locator)
+    private MergeClauseShape MergeClause(
+        MergeNode merge, BoundMergeClause clause, Evaluator? condition, CompiledNode source, RowLocator locator)
     {
         WriteNode node = merge with { Checks = clause.Checks };
         AssignmentShape[] assignments = Assignments(clause.Assignments);
@@ -29,6 +30,6 @@ internal sealed partial class PlanCompiler
             MergeAction.Insert => Insert(node, new InsertedRows(null, [.. assignments.Select(assignment => assignment.Value)])),
             _ => Change(node, new ChangedRowsShape(source, locator, clause.Action == MergeAction.Delete, assignments)),
         };
-        return new MergeClauseShape(clause.IsMatched, Optional(clause.Condition), clause.Action, context => begin?.Invoke(context));
+        return new MergeClauseShape(clause.IsMatched, condition, clause.Action, context => begin?.Invoke(context));
     }
 }

@@ -376,6 +376,8 @@ internal sealed partial class PlanCompiler
         {
             scope.Cells.UnionWith(table.Plan.FreeCells);
             scope.WorkTables.UnionWith(table.Plan.WorkTables);
+            scope.IsVolatile |= table.Plan.IsVolatile;
+            scope.IsRecursive |= table.Plan.IsRecursive;
         }
 
         int width = scan.Columns.Count;
@@ -384,6 +386,7 @@ internal sealed partial class PlanCompiler
 
     private Func<ExecutionContext, RowSource> RecursiveUnion(RecursiveUnionNode union)
     {
+        scope.IsRecursive = true;
         CompiledNode initial = Node(union.Initial);
         var table = new CommonTableShape(NextState(), null);
         commonTables[union.Id] = table;

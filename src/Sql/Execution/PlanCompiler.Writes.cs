@@ -39,7 +39,16 @@ internal sealed partial class PlanCompiler
         }
     }
 
-    private static bool AnyIsVolatile(IEnumerable<BoundExpression?> all) => all.Any(one => one is not null && Conditions.IsVolatile(one));
+    /// <summary>Compiles a part of a write, and tells whether it calls a volatile function, also in a subquery.</summary>
+    private T Traced<T>(Func<T> compile, out bool isVolatile)
+    {
+        bool before = scope.IsVolatile;
+        scope.IsVolatile = false;
+        T compiled = compile();
+        isVolatile = scope.IsVolatile;
+        scope.IsVolatile |= before;
+        return compiled;
+    }
 
     private Evaluator[] Returning(WriteNode node) => Expressions(node.Returning.Select(output => output.Expression));
 
@@ -58,21 +67,18 @@ internal sealed partial class PlanCompiler
 
     private Func<ExecutionContext, WriteRun> Insert(InsertNode insert)
     {
-        return Insert(insert, new InsertedRows(insert.Source is OneRowNode ? null : Node(insert.Source), Expressions(insert.Values))
-        {
-            Action = insert.Conflict.Action,
-            Arbiter = insert.Conflict.Index,
-            Assignments = Assignments(insert.Conflict.Assignments),
-            Where = Optional(insert.Conflict.Where),
-            Returning = Returning(insert),
-
-            // Each partition has its own batch, so rows would be returned in another order.
-            MayDefer = insert.Source is not OneRowNode && !(insert.Table.IsRouted && insert.Returning.Count > 0) && !AnyIsVolatile(
-            [
-                insert.Conflict.Where, .. insert.Conflict.Assignments.Select(assignment => assignment.Value),
-                .. insert.Returning.Select(output => output.Expression),
-            ]),
-        });
+        var plain = new InsertedRows(insert.Source is OneRowNode ? null : Node(insert.Source), Expressions(insert.Values));
+        InsertedRows rows = Traced(
+            () => plain with
+            {
+                Action = insert.Conflict.Action,
+                Arbiter = insert.Conflict.Index,
+                Assignments = Assignments(insert.Conflict.Assignments),
+                Where = Optional(insert.Conflict.Where),
+                Returning = Returning(insert),
+            },
+            out bool isVolatile);
+        return Insert(insert, rows with { MayDefer = rows.Source is not null && !isVolatile });
     }
 
     private Func<ExecutionContext, WriteRun> Insert(WriteNode node, InsertedRows rows)

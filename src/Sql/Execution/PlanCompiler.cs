@@ -16,6 +16,8 @@ internal sealed partial class PlanCompiler
 
         public bool IsVolatile { get; set; }
 
+        public bool IsRecursive { get; set; }
+
         /// <summary>True in a scan's filter and in a projection with a tsquery, outside of any <see cref="StatementConstant"/>.</summary>
         public bool SharesConstants { get; set; }
 
@@ -71,10 +73,12 @@ internal sealed partial class PlanCompiler
         var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables])
         {
             Outputs = scope.Outputs,
+            IsRecursive = scope.IsRecursive,
         };
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));
         outer.IsVolatile |= scope.IsVolatile;
+        outer.IsRecursive |= scope.IsRecursive;
         scope = outer;
         return compiledNodes[node] = compiled;
     }

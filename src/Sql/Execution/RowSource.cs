@@ -28,6 +28,11 @@ public abstract class RowSource : IDisposable
     /// <summary>Starts again from the first row, with the cells as they now are.</summary>
     internal abstract void Rescan();
 
+    /// <summary>Tells how many rows a LIMIT above wants. Finding a further one may take long, so none should be read ahead.</summary>
+    internal virtual void Expect(long rows)
+    {
+    }
+
     /// <summary>Gives back cursors.</summary>
     public virtual void Dispose()
     {

@@ -99,7 +99,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     private static BoundExpression Behind(BoundExpression expression, int width) =>
         ExpressionRewriter.Rewrite(expression, part => part is BoundSlot slot ? slot with { Slot = slot.Slot + width } : null);
 
-    private static List<BoundExpression> Terms(BoundExpression? condition)
+    public static List<BoundExpression> Terms(BoundExpression? condition)
     {
         var terms = new List<BoundExpression>();
         Conditions.Split(condition, terms);

@@ -172,7 +172,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         PlanNode node = query.Node(isOrdered ? query.AddOrder() : [], isMerged: true);
         if (query.Rest.Count > 0)
         {
-            node = Filtered(node, [.. query.Rest], scan.Estimate);
+            node = Guarded(node, [.. query.Rest], scan);
         }
 
         return Cut(node, scan.Ordinals.Count);
@@ -183,7 +183,16 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         (BoundExpression? own, BoundExpression[] above) = scan is PointGetNode ? (scan.Filter, []) : Divide(scan.Filter);
         PlanNode node = Placed(scan with { Filter = own is null ? null : Inner(own, null) }, scan.Table, PlacesOf([scan]));
-        return above.Length == 0 ? node : Filtered(node, above, scan.Estimate);
+        return Guarded(node, above, scan);
+    }
+
+    /// <summary>Puts terms of a scan above it. Its policy comes first, so no hidden row is read ahead for the others.</summary>
+    private PlanNode Guarded(PlanNode rows, BoundExpression[] terms, TableScanNode scan)
+    {
+        var policy = new HashSet<BoundExpression>(FragmentFrom.Terms(scan.Filter).Take(scan.Guards), ReferenceEqualityComparer.Instance);
+        int end = Array.FindLastIndex(terms, policy.Contains) + 1;
+        rows = end == 0 ? rows : Filtered(rows, terms[..end], scan.Estimate);
+        return end == terms.Length ? rows : Filtered(rows, terms[end..], scan.Estimate);
     }
 
     /// <summary>The same for an inner join at the home. Null if it has no such condition.</summary>
@@ -202,7 +211,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>Splits a condition before its first term with a probe.</summary>
     private (BoundExpression? Before, BoundExpression[] Later) Divide(BoundExpression? condition)
     {
-        BoundExpression[] terms = condition is BoundAnd and ? [.. and.Operands] : condition is null ? [] : [condition];
+        BoundExpression[] terms = [.. FragmentFrom.Terms(condition)];
         int first = Array.FindIndex(terms, new OuterRows(isSpread).Serves);
         return first < 0 ? (condition, []) : (Conditions.Join(terms[..first]), terms[first..]);
     }

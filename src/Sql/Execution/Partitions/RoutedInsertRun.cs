@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
+using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Execution;
 
@@ -41,6 +42,9 @@ internal sealed class RoutedInsertRun : InsertingRun
 
     /// <summary>The leaf in which the last row has met a lock. COPY gives that row again, and it must not be computed twice.</summary>
     private Leaf? waiting;
+
+    /// <summary>The leaf of the last row.</summary>
+    private Leaf? current;
     private int taken;
     private int? failedAt;
 
@@ -60,6 +64,14 @@ internal sealed class RoutedInsertRun : InsertingRun
     public override Task? Insert(Datum[] from)
     {
         Leaf leaf = waiting ?? Route(from);
+
+        // Upserts lock existing rows, and must do so in the statement's order.
+        if (shape.Rows.Action != ConflictAction.Fail && !ReferenceEquals(current, leaf) && current?.Run.Complete() is { } earlier)
+        {
+            return earlier;
+        }
+
+        current = leaf;
         long before = leaf.Run.AffectedRows;
         Task? wait = Watched(leaf, static (run, values) => run.Insert(values));
         if (leaf.Run.AffectedRows > before)

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Functions;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
@@ -54,14 +53,14 @@ internal sealed class FetchedRows(ProbeShape shape, SpreadTable table, Execution
         return new Cursor(rows.Where(row => order.Includes(range, row)).GetEnumerator());
     }
 
-    /// <summary>Null for a key that has a NULL or cannot be computed. The scan itself deals with these.</summary>
+    /// <summary>Null for a key that has a NULL or cannot be computed. The scan raises the error if it comes to that key.</summary>
     private byte[]? KeyOfCells()
     {
         try
         {
             return shape.Key.TryWrite([], writer, context) ? writer.Written.ToArray() : null;
         }
-        catch (DbException error) when (DataErrors.Include(error))
+        catch (DbException error) when (error.SqlState != SqlStates.QueryCanceled)
         {
             return null;
         }

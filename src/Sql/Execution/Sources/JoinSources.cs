@@ -500,6 +500,8 @@ internal sealed class NestedLoopSource : RowSource
         return false;
     }
 
+    internal override void Expect(long rows) => left.Expect(rows);
+
     internal override void Rescan()
     {
         left.Rescan();
@@ -666,6 +668,8 @@ internal sealed class IndexLookupSource : RowSource
         pointPending = false;
         inLeft = false;
     }
+
+    internal override void Expect(long rows) => left.Expect(rows);
 
     internal override void Rescan()
     {

@@ -38,7 +38,7 @@ internal sealed class ComingRows(IReadOnlyList<Datum[]> rows)
 }
 
 /// <summary>
-/// Reads rows before they are asked for, so that one request to another replicaset can serve many. An error of data in a later row is
+/// Reads rows before they are asked for, so that one request to another replicaset can serve many. The error of a later row is
 /// raised only when that row is asked for.
 /// </summary>
 internal class RowsAhead : RowSource
@@ -52,7 +52,7 @@ internal class RowsAhead : RowSource
     private readonly ReadAhead pace;
     private readonly ComingRows coming;
     private ExceptionDispatchInfo? laterError;
-    private long given;
+    private long given, expected;
     private bool hasEnded;
 
     /// <param name="state">Where subqueries find the rows; null if there are none.</param>
@@ -91,6 +91,12 @@ internal class RowsAhead : RowSource
 
     public override void Dispose() => input.Dispose();
 
+    internal override void Expect(long rows)
+    {
+        expected = rows;
+        input.Expect(rows);
+    }
+
     internal override void Rescan()
     {
         rows.Clear();
@@ -104,6 +110,7 @@ internal class RowsAhead : RowSource
         rows.Clear();
         coming.Next = 0;
         long most = pace switch { ReadAhead.None => 1, ReadAhead.Growing => Math.Min(given + 1, MostRows), _ => MostRows };
+        most = given < expected ? Math.Min(most, expected - given) : most;
         try
         {
             for (long bytes = 0; rows.Count < most && bytes < MostBytes && !(hasEnded = !input.MoveNext());)
@@ -114,7 +121,7 @@ internal class RowsAhead : RowSource
                 rows.Add(row);
             }
         }
-        catch (DbException error) when (rows.Count > 0 && DataErrors.Include(error))
+        catch (DbException error) when (rows.Count > 0 && IsOfRow(error))
         {
             (laterError, hasEnded) = (ExceptionDispatchInfo.Capture(error), true);
         }
@@ -122,4 +129,8 @@ internal class RowsAhead : RowSource
 
     /// <summary>Computes what else a row needs, and returns its bytes.</summary>
     protected virtual int Prepare(Datum[] row) => 0;
+
+    /// <summary>Beside errors of data, a function can miss a name, a right or a feature, or find a value too large.</summary>
+    private static bool IsOfRow(DbException error) =>
+        DataErrors.Include(error) || error.SqlState is ['4', '2', ..] or ['3', 'D' or 'F', ..] or ['0', 'A', ..] or ['5', '4', ..];
 }

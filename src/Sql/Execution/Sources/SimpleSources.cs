@@ -108,6 +108,8 @@ internal sealed class FilterSource(RowSource input, Evaluator condition, NodeSta
         return false;
     }
 
+    internal override void Expect(long rows) => input.Expect(rows);
+
     internal override void Rescan() => input.Rescan();
 
     public override void Dispose() => input.Dispose();
@@ -145,6 +147,8 @@ internal sealed class ProjectSource : RowSource
 
         return true;
     }
+
+    internal override void Expect(long rows) => input.Expect(rows);
 
     internal override void Rescan() => input.Rescan();
 
@@ -286,7 +290,9 @@ internal sealed class LimitSource(RowSource input, Evaluator? count, Evaluator? 
             started = true;
             left = LimitValues.Count(count, context);
             last = null;
-            if (left > 0 && !Skip(LimitValues.Offset(offset, context)))
+            long skipped = left > 0 ? LimitValues.Offset(offset, context) : 0;
+            input.Expect(left + Math.Min(skipped, long.MaxValue - left));
+            if (!Skip(skipped))
             {
                 left = 0;
             }

@@ -10,6 +10,7 @@ public sealed class BatchedWriteTests
     private const string Tables = """
         create table s (id int primary key, v int check (v <> -1), pad text);
         create table u (k int, id int, code int, v int, primary key (k, id), unique (k, code)) distributed by (k);
+        create sequence ids start 5000;
         create table r (id int primary key, v int) partition by range (id);
         create table r1 partition of r for values from (0) to (1000);
         create table r2 partition of r for values from (1000) to (9000);
@@ -32,7 +33,7 @@ public sealed class BatchedWriteTests
     [InlineData($"insert into s select i, 7 {Many} on conflict (id) do update set id = excluded.id, v = 1")]
     [InlineData($"insert into s select i % 2500, i {Many} on conflict do replace")]
     [InlineData($"insert into u select i % 50, -i, i, 1 {Many} on conflict (k, code) do update set v = 5 returning *")]
-    [InlineData($"insert into r select i - 500, 7 {Many} on conflict (id) do update set v = r.v + 1")]
+    [InlineData($"insert into r select i - 500, 7 {Many} on conflict (id) do update set v = r.v + 1 returning *")]
     [InlineData($"merge into s using (select i {Many}) m on id = i when matched and i % 2 = 0 then delete "
         + "when matched then update set v = -5 when not matched then insert values (i, 0)")]
     [InlineData($"merge into u using (select i {Many}) m on id = i when matched then delete")]
@@ -62,6 +63,9 @@ public sealed class BatchedWriteTests
     [InlineData("insert into s values (1, 0), (1, 5) on conflict (id) do update set id = 5000 returning id", "(5000) (1)")]
     [InlineData("merge into s using (values (1), (2), (1)) m (i) on id = i when matched then update set v = 0", "21000")]
     [InlineData("merge into s using (values (1), (1)) m (i) on id = i when matched then update set v = -1", "23514")]
+    [InlineData("insert into r values (1, 0), (1001, 0), (2, 0) on conflict (id) do update set v = 0 returning id", "(1) (1001) (2)")]
+    [InlineData("insert into s select nextval('ids') from generate_series(1, 3) on conflict do nothing "
+        + "returning (select currval('ids') + 0 * id)", "(5000) (5001) (5002)")]
     [InlineData("insert into kid (id, s) select i, i from generate_series(1900, 2100) i", "23503")]
     public async Task Rows_affect_each_other_as_on_one_replicaset(string sql, string start)
     {
@@ -165,6 +169,17 @@ public sealed class BatchedWriteTests
         await other.RunAsync("update s set v = 5 where id = 30; insert into s values (2001)");
 
         Assert.StartsWith(state, await SpreadTwins.OutcomeAsync(client, sql), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Shared_locks_stay_shared_beside_a_member_of_an_older_version()
+    {
+        await using SpreadPlaces places = await OpenPlacesAsync(isUpgraded: false);
+        await using SqlClient client = new(places.Bench.Session()), holder = new(places.Bench.Session());
+        const string Count = "select count(*) from (select from s where id <= 40 for share) l";
+        await holder.RunAsync($"begin; {Count}");
+
+        Assert.Equal("(40)", await client.RunAsync(Count).WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
     [Fact]

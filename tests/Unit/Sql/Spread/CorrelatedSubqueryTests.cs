@@ -16,6 +16,8 @@ public sealed class CorrelatedSubqueryTests
         insert into line select o, n, (o * 7 + n) % 1500, nullif(n, 2) from generate_series(1, 1800) o, generate_series(1, o % 5) n
         """;
 
+    private const string FailsAtFive = "length(current_setting(case when id = 5 then 'unknown' else 'timezone' end)) / 3";
+
     [Theory]
     [InlineData("select id, (select v from t where t.k = o.k and t.id = o.id) from o order by id")]
     [InlineData("select id, (select sum(q) from line where line.o = o.id), (select v from t where a = o.id + 1) from o order by id")]
@@ -74,6 +76,9 @@ public sealed class CorrelatedSubqueryTests
     [InlineData("select (select max(q) from line where o = 100 / (5 - id)) from n", "22012")]
     [InlineData("select (select q from line where o = id) from n where 1 / (5 - id) < 9", "21000")]
     [InlineData("select (select max(q) from line where o = id) from n where 1 / (5 - id) < 9 limit 4", "(")]
+    [InlineData($"select case when id <> 5 then (select max(q) from line where o = id + {FailsAtFive}) end from n", "(")]
+    [InlineData($"select (select max(q) from line where o = id + {FailsAtFive}) from n", "42704")]
+    [InlineData($"select from n where {FailsAtFive} > 0 and (select max(q) from line where o = id) = 32 limit 1", "(")]
     public async Task Only_the_rows_that_are_reached_raise_errors(string sql, string start)
     {
         await using SpreadTwins twins = await OpenAsync();
@@ -81,13 +86,27 @@ public sealed class CorrelatedSubqueryTests
         Assert.StartsWith(start, await twins.RunAsync(sql), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Outer_rows_with_side_effects_are_not_read_ahead()
+    /// <summary>A further outer row would never come.</summary>
+    [Theory]
+    [InlineData("select (select max(q) from line where o = i) from (select generate_series(1, 9e17::int8) i) s where i <= 5 limit 5")]
+    [InlineData("with recursive r (i) as (select 1::int8 union all select i + 1 from r) "
+        + "select from (select i from r where i <= 5 offset 0) s where (select max(n) from line where o = i) = 4 limit 1")]
+    public async Task A_limit_does_not_wait_for_rows_that_it_does_not_need(string sql)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+
+        await twins.CountCallsAsync(sql);
+    }
+
+    [Theory]
+    [InlineData("select (select max(q) from line where o = id), 1 / (3 - y) from (select *, nextval('s') y from n) m")]
+    [InlineData("with m as (select *, nextval('s') y from n) select (select max(q) from line where o = id), 1 / (3 - y) from m")]
+    public async Task Outer_rows_with_side_effects_are_not_read_ahead(string sql)
     {
         await using SpreadTwins twins = await OpenAsync();
         await twins.RunAsync("create sequence s");
 
-        await twins.RunAsync("select (select max(q) from line where o = id), 1 / (3 - y) from (select *, nextval('s') y from n) m");
+        await twins.RunAsync(sql);
 
         Assert.Equal("(4)", await twins.RunAsync("select nextval('s')"));
     }
@@ -122,6 +141,10 @@ public sealed class CorrelatedSubqueryTests
         await twins.CountCallsAsync("select id from o where 1 / (id - 5) < 9 order by id");
 
         Assert.Contains("look up", twins.Places.Calls.Keys);
+
+        const string Probing = $"select id from o where (select max(q) from line where line.o = id + {FailsAtFive}) > 0 order by id";
+        await twins.CountCallsAsync(Probing);
+        Assert.Equal(2, (await twins.Spread.RunAsync($"explain (costs off) {Probing}")).Split("->  Filter").Length - 1);
     }
 
     [Fact]
