@@ -107,8 +107,9 @@ internal sealed class ShardedTransaction : IShardedTransaction
 
     public ExchangePlaces? PlacesOfExchange(IReadOnlyList<SpreadTable> tables) => reads.PlacesOfExchange(tables);
 
-    public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome) =>
-        reads.Run(tables, fragment, atHome);
+    public IReadOnlyList<IndexCursor> Run(
+        IReadOnlyList<SpreadTable> tables, ShardAccess? only, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome) =>
+        reads.Run(tables, only, fragment, atHome);
 
     public IReadOnlyList<IndexCursor> Run(
         ExchangePlaces places, Func<int, byte[]> fragmentFor, Func<byte[], IndexCursor> atHome, bool isHeld) =>

@@ -49,6 +49,7 @@ internal sealed class SpreadReads(
     public IndexCursor OpenCursor(SpreadTable table, uint indexId, in KeyRange range, bool descending)
     {
         HashSet<string> owners = views.ReachOf(table).Owners;
+        owners = owners.Count > 1 && BucketOf(table, indexId, in range) is { } bucket ? OwnersAt(table, bucket) : owners;
         if (owners.Count == 1 && owners.Contains(Here))
         {
             return Counted(local.OpenCursor(table.SpaceId, indexId, in range, descending));
@@ -112,9 +113,10 @@ internal sealed class SpreadReads(
     public bool AreTogether(IReadOnlyList<SpreadTable> tables) => OwnersOf(tables).Count() == 1
         || (tables.All(table => table.Replicaset is null) && HaveOneMap(tables));
 
-    public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
+    public IReadOnlyList<IndexCursor> Run(
+        IReadOnlyList<SpreadTable> tables, ShardAccess? only, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
     {
-        string[] owners = [.. OwnersOf(tables)];
+        string[] owners = [.. only is var (table, bucket, _) ? OwnersAt(table, bucket) : OwnersOf(tables)];
         PlaceCursor[] elsewhere = [.. Others(owners).Select(owner => RunAt(owner, fragment, isHeld: false))];
         return owners.Contains(Here) ? [Counted(atHome()), .. elsewhere] : elsewhere;
     }
@@ -160,6 +162,10 @@ internal sealed class SpreadReads(
 
     private IEnumerable<string> OwnersOf(IReadOnlyList<SpreadTable> tables) =>
         tables.SelectMany(table => views.ReachOf(table).Owners).Distinct();
+
+    /// <summary>The owner of a bucket. A statement that does not read there has no use for its rows, and asks where it does read.</summary>
+    private HashSet<string> OwnersAt(SpreadTable table, int bucket) =>
+        views.ReachOf(table) is var seen && seen.Map.OwnerOf(bucket) is var owner && seen.Owners.Contains(owner) ? [owner] : seen.Owners;
 
     private bool HaveOneMap(IReadOnlyList<SpreadTable> tables) =>
         tables.All(table => views.ReachOf(tables[0]).Map.IsLike(views.ReachOf(table).Map));
@@ -216,6 +222,25 @@ internal sealed class SpreadReads(
     /// <summary>The bucket of a full key of an index. Null when the index lacks a part of the distribution key.</summary>
     private int? BucketOf(SpreadTable table, uint indexId, ReadOnlySpan<byte> key) =>
         PositionsIn(table, indexId) is { } positions ? BucketHash.Of(key, positions, table.BucketCount) : null;
+
+    /// <summary>Null unless both ends of a range agree in all parts up to the last one of the distribution key.</summary>
+    private int? BucketOf(SpreadTable table, uint indexId, in KeyRange range)
+    {
+        if (range.From.IsEmpty || range.To.IsEmpty || PositionsIn(table, indexId) is not { Count: > 0 } positions)
+        {
+            return null;
+        }
+
+        MsgPackReader from = new(range.From.Span), to = new(range.To.Span);
+        int needed = positions.Max() + 1;
+        bool agree = from.ReadArrayHead() >= needed && to.ReadArrayHead() >= needed;
+        for (int i = 0; agree && i < needed; i++)
+        {
+            agree = from.ReadRaw().SequenceEqual(to.ReadRaw());
+        }
+
+        return agree ? BucketHash.Of(range.From.Span, positions, table.BucketCount) : null;
+    }
 
     /// <inheritdoc cref="SpreadTable.KeyInIndex"/>
     private IReadOnlyList<int>? PositionsIn(SpreadTable table, uint indexId)

@@ -125,8 +125,10 @@ public interface IShardedTransaction : IDisposable
     /// <summary>
     /// Runs a fragment at all places where the statement may read rows of the tables, at the same time. Gives one cursor for each: its rows are what <see cref="IFragments.Open"/> gives there.
     /// </summary>
+    /// <param name="only">Not null: only the place of this bucket can give rows.</param>
     /// <param name="atHome">Begins the home's own part.</param>
-    IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome);
+    IReadOnlyList<IndexCursor> Run(
+        IReadOnlyList<SpreadTable> tables, ShardAccess? only, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome);
 
     /// <summary>
     /// The places where the running statement may read rows of the tables. Null when they cannot exchange rows now: the maps of the tables differ, or a member of the cluster runs 0.1.0.

@@ -145,6 +145,27 @@ internal sealed class SpreadAccesses
     /// <summary>True when a scan is limited to rows of distribution keys that are known before it runs.</summary>
     public static bool IsByKey(TableScanNode scan) => Key(scan) is not null;
 
+    /// <summary>True when each range that a scan reads has one distribution key.</summary>
+    public static bool HasKeyInRange(TableScanNode scan) =>
+        scan.Table.Spread is { IsWhole: false } && scan.Table.Distribution.Columns.All(ordinal => OfRange(scan, ordinal) is not null);
+
+    /// <summary>Finds the one distribution key of a scan's rows among the parameters of its fragment. Null if they lack it.</summary>
+    public static FragmentKey? KeyAmong(TableScanNode scan, IReadOnlyList<FragmentParameter> parameters)
+    {
+        List<BoundExpression> values = [.. parameters.Select(parameter => Conditions.Bare(parameter.Value))];
+        List<BoundExpression> terms = FragmentFrom.Terms(scan.Filter);
+        int[] key = [.. scan.Table.Distribution.Columns.Select(ordinal =>
+            (OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms, values.Contains)) is [var only]
+            && only.Type.Kind == scan.Table.Columns[ordinal].Type.Kind ? values.IndexOf(Conditions.Bare(only)) : -1)];
+        return scan.Table.Spread is { IsWhole: false } && !key.Contains(-1) ? new FragmentKey(scan.Table, key) : null;
+    }
+
+    /// <summary>What a fragment reads with these values of its parameters. Null when its key has a NULL.</summary>
+    public static ShardAccess? Of(FragmentKey key, SpreadTable table, Datum[] parameters) =>
+        Array.ConvertAll(key.Parameters, position => parameters[position]) is var values && !Array.Exists(values, value => value.IsNull)
+            ? new ShardAccess(table, table.BucketOf(Write(key.Table, values).Span), NeedsView: true)
+            : null;
+
     private static void Collect(PlanNode node, List<Use> uses)
     {
         StackGuard.Check();
@@ -192,7 +213,7 @@ internal sealed class SpreadAccesses
         for (int i = 0; i < key.Length; i++)
         {
             int ordinal = scan.Table.Distribution.Columns[i];
-            if ((OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms)) is not { } values)
+            if ((OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms, IsGiven)) is not { } values)
             {
                 return null;
             }
@@ -201,8 +222,10 @@ internal sealed class SpreadAccesses
             count = Math.Min(count * key[i].Count, MostKeys + 1);
         }
 
-        return count <= MostKeys && key.All(values => values.All(value => value is BoundConstant or BoundParameter or BoundField { Record: BoundParameter })) ? key : null;
+        return count <= MostKeys && key.All(values => values.All(IsGiven)) ? key : null;
     }
+
+    private static bool IsGiven(BoundExpression value) => value is BoundConstant or BoundParameter or BoundField { Record: BoundParameter };
 
     private static IReadOnlyList<BoundExpression>? OfRange(TableScanNode scan, int ordinal)
     {
@@ -225,7 +248,8 @@ internal sealed class SpreadAccesses
     }
 
     /// <summary>Values that one of the conditions allows for a column. They have its kind, so they are written as it writes its own.</summary>
-    private static IReadOnlyList<BoundExpression>? OfTerms(TableScanNode scan, int ordinal, List<BoundExpression> terms)
+    private static IReadOnlyList<BoundExpression>? OfTerms(
+        TableScanNode scan, int ordinal, List<BoundExpression> terms, Func<BoundExpression, bool> isKnown)
     {
         bool IsColumn(BoundExpression expression) => Conditions.Bare(expression) is BoundSlot slot && scan.Ordinals[slot.Slot] == ordinal;
         foreach (BoundExpression term in terms)
@@ -238,7 +262,7 @@ internal sealed class SpreadAccesses
                 BoundQuantified { Comparison: ComparisonOperator.Equal, IsAll: false } any when IsColumn(any.Left) => [any.Array],
                 _ => null,
             };
-            if (values?.All(value => Conditions.Bare(value) is BoundConstant or BoundParameter or BoundField { Record: BoundParameter } && (value.Type.Element ?? value.Type).Kind == scan.Table.Columns[ordinal].Type.Kind) == true)
+            if (values?.All(value => isKnown(Conditions.Bare(value)) && (value.Type.Element ?? value.Type).Kind == scan.Table.Columns[ordinal].Type.Kind) == true)
             {
                 return values;
             }

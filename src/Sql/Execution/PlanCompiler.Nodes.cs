@@ -133,7 +133,7 @@ internal sealed partial class PlanCompiler
     {
         var shape = new FragmentShape(
             [.. fragment.Scans.Select(scan => scan.Table.SpaceId).Distinct()], joinStates?.Brought, fragment.Sql, Expressions(fragment.Parameters.Select(parameter => parameter.Value)), [.. fragment.Parameters.Select(parameter => parameter.Type)],
-            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : joinStates?.Exchange };
+            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : joinStates?.Exchange, Key = fragment.Key };
         return context => new FragmentSource(shape, context);
     }
 

@@ -22,6 +22,9 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
     /// <summary>The rows that places have sent to each other before, in the order of their numbers.</summary>
     public IReadOnlyList<ExchangedRelation> Exchanged { get; init; } = [];
 
+    /// <summary>Null unless its parameters give one.</summary>
+    internal FragmentKey? Key { get; init; }
+
     /// <summary>What places do with their rows before these leave, besides choosing them: <c>aggregate</c>, <c>distinct</c>, <c>first rows</c>; else empty.</summary>
     public string Program { get; init; } = "";
 

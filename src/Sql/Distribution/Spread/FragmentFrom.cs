@@ -84,6 +84,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         return new PlacedRows(from, conditions, row)
         {
             Keys = [[.. scan.Table.Spread!.KeyFields.Select(ordinal => Column(range, ordinal))]],
+            OnlyKey = SpreadAccesses.KeyAmong(scan, text.Parameters),
             Table = scan.Table,
             Aliases = [scan.Alias],
             Order = [.. order.Parts.Select(part => (Column(range, part.Ordinal), part.Descending != isReversed))],
@@ -283,6 +284,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             Row = [.. left.Row, .. right.Row.Take(join.Width)],
             Order = left.Order,
             IsJoin = true,
+            OnlyKey = join.Kind == JoinKind.Full ? null : left.OnlyKey ?? (join.Kind == JoinKind.Left ? null : right.OnlyKey),
             Aliases = [.. left.Aliases, .. right.Aliases],
             HasNullKeysAnywhere = join.Kind is JoinKind.Left or JoinKind.Full || left.HasNullKeysAnywhere || right.HasNullKeysAnywhere,
         };

@@ -83,7 +83,8 @@ internal sealed class FragmentQuery
         && (node is ProjectNode project ? project.Outputs.All(output => TryAdd(output.Expression, output.Name)) : TryAddRow(node.Columns));
 
     /// <summary>Selects the partial aggregates of each group. Returns the node that merges them; null when there are none.</summary>
-    public AggregateNode? TryAggregate(AggregateNode node)
+    /// <param name="isSorted">The groups come in the order of their keys, so that a LIMIT needs only the first ones.</param>
+    public AggregateNode? TryAggregate(AggregateNode node, bool isSorted = false)
     {
         if (node.GroupingSets.Count > 0 || Rest.Count > 0 || !node.Keys.All(key => TryAdd(key.Expression, key.Name)))
         {
@@ -103,7 +104,8 @@ internal sealed class FragmentQuery
 
         string groups = node.Keys.Count == 0 ? "" : " GROUP BY " + string.Join(", ", Enumerable.Range(1, node.Keys.Count));
         PlanOutput[] keys = [.. node.Keys.Select((key, i) => new PlanOutput(key.Name, Slot(i)))];
-        return new AggregateNode(Node([], isMerged: false, tail: groups), keys, calls, Sorted: false) { Estimate = node.Estimate };
+        BoundSortKey[] order = isSorted ? Array.ConvertAll(keys, key => new BoundSortKey(key.Expression, false, true)) : [];
+        return new AggregateNode(Node(order, isSorted, tail: groups), keys, calls, isSorted) { Estimate = node.Estimate };
     }
 
     /// <summary>Adds what a place gives of an aggregate; null when it cannot be computed in parts.</summary>
@@ -174,7 +176,9 @@ internal sealed class FragmentQuery
             Program = isAggregate || tail.Length > 0 ? "aggregate" : head.Length > 0 ? "distinct" : limit.Length > 0 ? "first rows" : "",
         };
         Exchanges = from.ExchangesOf(sql, (query, parameters, output) => node with { Sql = query, Parameters = parameters, Output = output, Order = [], Program = "" });
-        return node with { Exchanged = [.. Exchanges.Select(exchange => exchange.Relation)] };
+        return Exchanges.Count > 0 ? node with { Exchanged = [.. Exchanges.Select(exchange => exchange.Relation)] }
+            : rows.OnlyKey is { } key ? node with { Key = key, Places = PushDown.ByKey }
+            : node;
     }
 
     private string? Text(BoundExpression expression) => text.Of(rows.Over(expression));

@@ -1,3 +1,5 @@
+using Picodata.Sql.Plans;
+
 namespace Picodata.Sql;
 
 /// <summary>
@@ -12,6 +14,9 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     /// Columns that tell where a row is: when none of a key's columns is NULL, the row is at the place of that distribution key. Empty when every place has all rows, because they are brought there.
     /// </summary>
     public IReadOnlyList<BoundColumn[]> Keys { get; init; } = [];
+
+    /// <summary>Not null: only the place of this key makes any of the rows.</summary>
+    public FragmentKey? OnlyKey { get; init; }
 
     /// <summary>Rows with a NULL in a key may be at any place, as those that an outer join fills up.</summary>
     public bool HasNullKeysAnywhere { get; init; }

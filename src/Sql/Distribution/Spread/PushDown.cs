@@ -11,6 +11,9 @@ namespace Picodata.Sql;
 /// <param name="hasOlderMembers">True while a place may run an earlier version; asked only for statements over spread tables.</param>
 internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Func<bool> hasOlderMembers)
 {
+    /// <summary>What EXPLAIN says of a node that goes to the place of its distribution key.</summary>
+    public const string ByKey = "by the key";
+
     /// <summary>A join that gives more than so many times the rows of its tables is made at home: they are fewer on their way.</summary>
     private const double MostGrowth = 4;
 
@@ -77,7 +80,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     /// <summary>What EXPLAIN says of scans of spread tables.</summary>
     public static string PlacesOf(IReadOnlyList<TableScanNode> scans) =>
-        scans.All(SpreadAccesses.IsByKey) ? "by the key" : scans[0].Table.Replicaset is { } placed ? $"placed at {placed}" : "all";
+        scans.All(SpreadAccesses.IsByKey) ? ByKey : scans[0].Table.Replicaset is { } placed ? $"placed at {placed}" : "all";
 
     private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Holders.Any(holder => holder.Spread is not null && isSpread(holder.SpaceId)) ? node with { Places = places } : node;
 
@@ -182,7 +185,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Tuples(TableScanNode scan)
     {
         (BoundExpression? own, BoundExpression[] above) = scan is PointGetNode ? (scan.Filter, []) : Divide(scan.Filter);
-        PlanNode node = Placed(scan with { Filter = own is null ? null : Inner(own, null) }, scan.Table, PlacesOf([scan]));
+        string places = SpreadAccesses.HasKeyInRange(scan) ? ByKey : PlacesOf([scan]);
+        PlanNode node = Placed(scan with { Filter = own is null ? null : Inner(own, null) }, scan.Table, places);
         return Guarded(node, above, scan);
     }
 
@@ -230,12 +234,12 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private PlanNode? Aggregate(AggregateNode node, bool isOrdered)
     {
-        if (Query(node.Input) is not { } query || query.TryAggregate(node) is not { } merged)
+        if (Query(node.Input) is not { } query || query.TryAggregate(node, node.Sorted && isOrdered) is not { } merged)
         {
             return null;
         }
 
-        return Together(query, InGroupOrder(merged, node.Sorted && isOrdered), node, isOrdered);
+        return Together(query, merged, node, isOrdered);
     }
 
     /// <summary>Sorts the groups of an aggregate if their order is needed.</summary>
@@ -334,8 +338,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
             DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
             MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-            PointUpdateNode n => Placed(n, n.Table, "by the key"),
-            PointDeleteNode n => Placed(n, n.Table, "by the key"),
+            PointUpdateNode n => Placed(n, n.Table, ByKey),
+            PointDeleteNode n => Placed(n, n.Table, ByKey),
             _ => node,
         };
     }

@@ -11,6 +11,8 @@ internal sealed record FragmentShape(uint[] Spaces, int? Brought, string Sql, Ev
 {
     /// <summary>The state that has the <see cref="ExchangeRun"/> whose rows it reads; null for none.</summary>
     public int? Exchange { get; init; }
+
+    public Plans.FragmentKey? Key { get; init; }
 }
 
 /// <summary>Rows of a fragment at all places: the others work while this instance does its own part.</summary>
@@ -118,7 +120,11 @@ internal sealed class FragmentSource(FragmentShape shape, ExecutionContext conte
         byte[] fragment = query.ToBytes();
         SpreadTable[] tables = context.Spread?.FindAll(shape.Spaces) ?? [];
         IndexCursor Home() => context.Fragments!.Open(context.Transaction, fragment, context.Evaluation.Cancel);
-        places = [.. (tables.Length > 0 ? context.Spread!.Transaction.Run(tables, fragment, Home) : [Home()]).Select(cursor => new Place(cursor))];
+        ShardAccess? only = shape.Key is { } key && context.Spread?.Find(key.Table.SpaceId) is { } keyed
+            ? SpreadAccesses.Of(key, keyed, values)
+            : null;
+        IReadOnlyList<IndexCursor> cursors = tables.Length > 0 ? context.Spread!.Transaction.Run(tables, only, fragment, Home) : [Home()];
+        places = [.. cursors.Select(cursor => new Place(cursor))];
     }
 
     private void Close(Place place)

@@ -131,7 +131,8 @@ internal sealed class HomeShards(Database database) : IShards
 
         public bool AreTogether(IReadOnlyList<SpreadTable> tables) => true;
 
-        public IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
+        public IReadOnlyList<IndexCursor> Run(
+            IReadOnlyList<SpreadTable> tables, ShardAccess? only, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome)
         {
             Assert.All(tables, table => Use(table, true));
             return [atHome()];
