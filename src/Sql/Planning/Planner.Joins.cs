@@ -234,7 +234,9 @@ public sealed partial class Planner
 
     /// <summary>Cost of finding the rows of a table by an index for each of some other rows.</summary>
     private double LookupCost(BoundTableSource table, LookupKey lookup, double times) => times * ((lookup.Rows * RowCost)
-        + (lookup.Probes * (DescentCost + (spreadTables is not null && IsSpread(table) ? RoundTripCost : 0))));
+        + (lookup.Probes * (DescentCost + TripCost(table))));
+
+    private double TripCost(BoundTableSource table) => spreadTables is not null && IsSpread(table) ? RoundTripCost : 0;
 
     private static double LoopUnitCost(Unit unit) => unit.Requires != 0 ? unit.Cost : unit.Rows * LoopCost;
 
@@ -442,13 +444,13 @@ public sealed partial class Planner
         Conditions.Split(join.Condition, on);
         var rightOnly = kind == JoinKind.Left ? on.Where(c => !Conditions.IsNever(c) && OnlyOver(c, self.Ranges, rightRanges)).ToList() : [];
         on.RemoveAll(rightOnly.Contains);
-        if (kind == JoinKind.Left && (IsSpread(rightSource) || rightSource is BoundSubquerySource or BoundCteSource))
+        if (kind == JoinKind.Left && (IsSpread(rightSource) || rightSource is BoundSubquerySource or BoundCteSource or BoundJoin))
         {
             rightOnly.AddRange(Implied(pushed, on, column => rightRanges.Contains(column.Range)));
         }
 
         // every way to make a LEFT JOIN keeps the order of its left rows
-        OrderWish? wish = kind == JoinKind.Left && !IsSpread(join)
+        OrderWish? wish = kind == JoinKind.Left
             && self.Wish?.Keys.All(key => key.Expression is BoundColumn column && leftRanges.Contains(column.Range)) == true ? self.Wish : null;
         FromPlan left = PlanFrom(leftSource, pushed, wish, isNullable || kind == JoinKind.Full ? JoinSide.Nullable : JoinSide.Preserved);
         self.IsOrdered = wish is not null && left.IsOrdered;

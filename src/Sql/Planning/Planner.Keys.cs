@@ -8,12 +8,13 @@ public sealed partial class Planner
     /// <summary>The plan may run as a direct statement, which has to name the distribution key of each table.</summary>
     public bool IsForOwner { get; init; }
 
+    /// <summary>A placed table needs no key, so its owner plans as one replicaset does.</summary>
     private bool IsSpread(BoundSource? source)
     {
         StackGuard.Check();
         return source switch
         {
-            BoundTableSource { Table: var table } when spreadTables is null => IsForOwner && table.Spread is not null,
+            BoundTableSource { Table: var table } when spreadTables is null => IsForOwner && table.Spread is { Replicaset: null },
             BoundTableSource { Table: var table } => table.Holders.Any(spreadTables.IsSpread),
             BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
             _ => false,

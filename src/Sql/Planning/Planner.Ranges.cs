@@ -21,7 +21,7 @@ public sealed partial class Planner
     /// <summary>A scan of an index whose bounds or list come from the other side of a join; null when there is none.</summary>
     private Access? FindRangeJoin(Unit unit, IReadOnlyList<BoundExpression> conditions)
     {
-        if (unit.Table is null || IsSpread(unit.Table) || conditions.All(term => term is BoundComparison { Operator: ComparisonOperator.Equal }))
+        if (unit.Table is null || conditions.All(term => term is BoundComparison { Operator: ComparisonOperator.Equal }))
         {
             return null;
         }
@@ -29,7 +29,9 @@ public sealed partial class Planner
         Access access = ChooseAccess(unit.Table, [.. conditions, .. unit.Local], null);
         BoundExpression?[] values = [access.Range.Lower?.Value, access.Range.Upper?.Value, access.Range.InArray, .. access.Range.In ?? []];
         values = [.. values, .. access.Lookup?.Operands ?? []];
-        return values.Any(value => value is not null && Reads(value, _ => true)) ? access : null;
+        return values.Any(value => value is not null && Reads(value, _ => true))
+            ? access with { Cost = access.Cost + TripCost(unit.Table) }
+            : null;
     }
 
     private Built BuildRangeJoin(Built left, Unit unit, Access access, JoinKind kind, IReadOnlyList<BoundExpression> conditions)
@@ -63,16 +65,14 @@ public sealed partial class Planner
     /// <summary>Makes units of the subqueries that indexed columns are compared with, so that a join order can begin with them.</summary>
     private void JoinSubqueryValues(Block block)
     {
+        JoinScalarValues(block);
         for (int i = 0; i < block.Terms.Count && block.Units.Count < MaxExhaustive; i++)
         {
             block.Terms[i] = block.Terms[i] switch
             {
-                BoundComparison { Operator: not ComparisonOperator.NotEqual, Right: BoundSubquery { Kind: SubqueryKind.Scalar } value } c
-                    when CanProbe(c.Left, value, block) => c with { Right = AddValues(value, value.Type, block) },
-                BoundComparison { Operator: not ComparisonOperator.NotEqual, Left: BoundSubquery { Kind: SubqueryKind.Scalar } value } c
-                    when CanProbe(c.Right, value, block) => c with { Left = AddValues(value, value.Type, block) },
                 BoundSubquery { Kind: SubqueryKind.Any, Comparison: ComparisonOperator.Equal, Left: [var column] } list
-                    when CanProbe(column, list, block) && IsShortList(list.Query, column, block) =>
+                    when CanProbe(column, list with { Left = [], Condition = null }, block)
+                        && IsShortList(list.Query, column, block) =>
                     new BoundComparison(ComparisonOperator.Equal, column, AddValues(list, list.Columns[0].Type, block)),
                 BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal, Array: BoundSubquery list } any
                     when list.Kind == SubqueryKind.Array && list.Query.ResultColumns![0].Type == any.Left.Type
@@ -83,12 +83,56 @@ public sealed partial class Planner
         }
     }
 
-    private bool CanProbe(BoundExpression operand, BoundSubquery subquery, Block block) =>
-        Conditions.Bare(operand) is BoundColumn column && block.UnitOf.TryGetValue(column.Range, out int unit)
-        && block.Units[unit].Table is { } source && !IsSpread(source)
-        && source.Table.Indexes.Any(index => index.IsUsable && index.Parts[0].Ordinal == column.Column)
+    /// <summary>The single values share one unit, so that a range can take both its bounds from it.</summary>
+    private void JoinScalarValues(Block block)
+    {
+        var found = new List<(int Term, bool IsLeft, BoundExpression Value)>();
+        for (int i = 0; i < block.Terms.Count && block.Units.Count < MaxExhaustive; i++)
+        {
+            if (block.Terms[i] is BoundComparison { Operator: not ComparisonOperator.NotEqual } c
+                && (CanProbe(c.Left, c.Right, block) ? c.Right : CanProbe(c.Right, c.Left, block) ? c.Left : null) is { } value)
+            {
+                found.Add((i, ReferenceEquals(value, c.Left), value));
+            }
+        }
+
+        if (found.Count == 0)
+        {
+            return;
+        }
+
+        var range = new BoundRange("", [.. found.Select(one => new RangeColumn("subquery", one.Value.Type))]);
+        var columns = new List<(BoundExpression, BoundExpression)>();
+        foreach ((int term, bool isLeft, BoundExpression value) in found)
+        {
+            (var comparison, var column) = ((BoundComparison)block.Terms[term], new BoundColumn(range, columns.Count, value.Type));
+            block.Terms[term] = isLeft ? comparison with { Left = column } : comparison with { Right = column };
+            columns.Add((column, value));
+        }
+
+        var row = new OneRowNode { Estimate = new PlanEstimate(1, 0) };
+        AddUnit(block, LeafUnit(range, _ => AddColumns(new Built(row, new Layout(0)), columns)));
+    }
+
+    private bool CanProbe(BoundExpression operand, BoundExpression value, Block block) => Conditions.HasSubquery(value)
+        && Conditions.Bare(operand) is BoundColumn column && block.UnitOf.TryGetValue(column.Range, out int unit)
+        && block.Units[unit].Table is { } source
+        && source.Table.Indexes.Any(index => index.IsUsable && LeadsTo(index, column, block))
         && Partitions.RowsOf(source.Table) >= LeastRowsToProbe
-        && MaskOf(subquery with { Left = [], Condition = null }, block) == 0 && !Conditions.IsVolatile(subquery);
+        && MaskOf(value, block) == 0 && !Conditions.IsVolatile(value);
+
+    /// <summary>True when an index has a column, and the conditions give one value to each part before it.</summary>
+    private static bool LeadsTo(TableIndex index, BoundColumn column, Block block)
+    {
+        return index.Parts.SkipWhile(part => part.Ordinal != column.Column && block.Terms.Exists(term => Fixes(term, part.Ordinal)))
+            .Take(1).Any(part => part.Ordinal == column.Column);
+
+        bool Fixes(BoundExpression term, int ordinal) => term is BoundComparison { Operator: ComparisonOperator.Equal } equal
+            && (IsValueOf(equal.Left, equal.Right, ordinal) || IsValueOf(equal.Right, equal.Left, ordinal));
+
+        bool IsValueOf(BoundExpression own, BoundExpression value, int ordinal) =>
+            OwnColumn(own, column.Range) is { } other && other.Column == ordinal && IsFixed(value, column.Range, other);
+    }
 
     /// <summary>False where a semi-join does better: it need not read all of a single table.</summary>
     private bool IsShortList(BoundQuery query, BoundExpression column, Block block)
@@ -106,17 +150,12 @@ public sealed partial class Planner
         return innerRows * ShareOf(terms, innerRows) * probe < outerRows && ChooseAccess(inner, terms, null).Cost < outerRows * probe;
     }
 
-    /// <summary>Adds a unit with the value of a scalar subquery, or the different values of a list. Returns its column.</summary>
+    /// <summary>Adds a unit with the different values of a list. Returns its column.</summary>
     private BoundColumn AddValues(BoundSubquery subquery, SqlType type, Block block)
     {
         var column = new BoundColumn(new BoundRange("", [new RangeColumn("subquery", type)]), 0, type);
         AddUnit(block, LeafUnit(column.Range, _ =>
         {
-            if (subquery.Kind == SubqueryKind.Scalar)
-            {
-                return AddColumns(new Built(new OneRowNode { Estimate = new PlanEstimate(1, 0) }, new Layout(0)), [(column, subquery)]);
-            }
-
             CountAgain(subquery);
             PlanNode rows = PlanQuery(subquery.Query);
             return WithLayout(new DistinctNode(rows) { Estimate = rows.Estimate }, column.Range);

@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>What an index answers on one replicaset needs no scan of a spread table either.</summary>
+public sealed partial class IndexUseTests
+{
+    private const string Tables = """
+        create table o (id int primary key, at timestamptz, v int);
+        create table line (o int, n int, q int, primary key (o, n)) distributed by (o);
+        create index on o (at);
+        create index on line (q);
+        insert into o select i, timestamptz '2030-01-01' + i * interval '1 minute', i % 7 from generate_series(1, 20000) i;
+        insert into line select case when i > 15000 then 7 else i / 3 end, i, i % 5000 from generate_series(1, 20000) i
+        """;
+
+    [Theory]
+    [InlineData("select * from o where id = (select max(id) from o)")]
+    [InlineData("select * from o where (select max(id) from o) - 1 = id")]
+    [InlineData("select * from o where id between (select 5) and coalesce((select min(id) from o where id > 8), 0) order by id")]
+    [InlineData("select * from o where at > (select max(at) - interval '5 minutes' from o) order by id")]
+    [InlineData("select * from o where id in (select o from line order by q, n limit 5) order by id")]
+    [InlineData("select * from o where id = any (array(select o from line where q = 77)) order by id")]
+    [InlineData("select * from line where o = 7 and n = (select max(n) from line where o = 7)")]
+    [InlineData("select sum(b.id) from o a join o b on b.at between a.at and a.at + interval '2 minutes' where a.id < 5")]
+    [InlineData("select i, count(id) from generate_series(1, 9) i left join o on id >= i * 9 and id < i * 10 group by i order by i")]
+    [InlineData("select * from g left join (o join line on o.id = line.o) on o.id = g.id where g.id = 5 order by n")]
+    [InlineData("select q, count(*) from line group by q order by q limit 5")]
+    [InlineData("select id, count(n) from o left join line on line.o = id group by id order by id limit 5")]
+    [InlineData("update o set v = 9 where id = (select id from o order by at limit 1 for update skip locked) returning id")]
+    public async Task Few_rows_are_read(string sql)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+
+        Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
+        string plan = await twins.Spread.RunAsync($"explain analyze {sql}");
+
+        Assert.DoesNotMatch("Seq Scan on (o|line)", plan);
+        Assert.True(Rows().Matches(plan).Max(rows => int.Parse(rows.Groups[1].Value, CultureInfo.InvariantCulture)) < 2000, plan);
+    }
+
+    [Theory]
+    [InlineData("select * from o where id = (select id from o where id < 3)", "21000")]
+    [InlineData("select count(*) from o where id > (select id from o where id < 0) + 1", "(0)")]
+    [InlineData("select count(*) from o where id in (select nullif(v, 3) from o order by id limit 20)", "(5)")]
+    [InlineData("select (select count(*) from o where id between (select g.id) and (select g.id * 2)) from g where id < 3", "(0) (2) (3)")]
+    [InlineData("select count(*), sum(c) from (select q, count(*) c from line group by q order by q offset 0) s", "(5000,20000)")]
+    public async Task The_answers_stay_the_same(string sql, string start)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+
+        Assert.StartsWith(start, await twins.RunAsync(sql), StringComparison.Ordinal);
+    }
+
+    [GeneratedRegex(@"actual time=\S+ rows=(\d+)")]
+    private static partial Regex Rows();
+
+    private static async Task<SpreadTwins> OpenAsync()
+    {
+        SpreadTwins twins = await SpreadTwins.OpenAsync();
+        Assert.Equal("", await twins.RunAsync(Tables));
+        await twins.SpreadAsync();
+        return twins;
+    }
+}
