@@ -207,6 +207,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             while (await Task.WhenAny(filling, session.NotificationsArrive ?? filling, RestingNotes?.Cancelled ?? filling)
                 .ConfigureAwait(false) != filling)
             {
+                // Ending a session also cancels it. After a note of that, a stream would end with ReadyForQuery.
+                connection.ThrowIfEnding();
                 RestingNotes?.WriteCancel(writer);
                 await NotifyAsync().ConfigureAwait(false);
                 writer.Trim();
