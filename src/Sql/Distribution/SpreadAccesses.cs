@@ -182,7 +182,8 @@ internal sealed class SpreadAccesses
                 uses.Add(new Use(scan.Table, true, Key(scan)));
                 break;
             case IndexLookupJoinNode join:
-                uses.Add(new Use(join.Table, true, null));
+                var partners = new IndexScanNode(join.Table, join.Alias, join.Index, new IndexRange(join.Key), false, [], null);
+                uses.Add(new Use(join.Table, true, Key(partners)));
                 break;
             case InsertNode or PointUpdateNode or PointDeleteNode:
                 uses.AddRange(((WriteNode)node).Table.Holders.Select(table => new Use(table, false, null)));

@@ -14,6 +14,9 @@ public sealed partial class Planner
     /// <summary>A question to another instance: what some hundred rows cost that come by themselves.</summary>
     private const double RoundTripCost = 300;
 
+    /// <summary>So many rows of another replicaset are found in a few requests.</summary>
+    private const double FewLookups = 1000;
+
     /// <summary>A table of fewer rows is cheap to join in any way.</summary>
     private const double FewRows = 100;
 
@@ -450,7 +453,7 @@ public sealed partial class Planner
         }
 
         // every way to make a LEFT JOIN keeps the order of its left rows
-        OrderWish? wish = kind == JoinKind.Left
+        OrderWish? wish = kind == JoinKind.Left && (!IsSpread(join) || KeepsOrderCheaply(self.Wish, rightSource, on))
             && self.Wish?.Keys.All(key => key.Expression is BoundColumn column && leftRanges.Contains(column.Range)) == true ? self.Wish : null;
         FromPlan left = PlanFrom(leftSource, pushed, wish, isNullable || kind == JoinKind.Full ? JoinSide.Nullable : JoinSide.Preserved);
         self.IsOrdered = wish is not null && left.IsOrdered;
@@ -459,6 +462,19 @@ public sealed partial class Planner
         List<BoundExpression> conditions = on.ConvertAll(Substituted);
         Built built = BuildOuter(left, right, kind, conditions, out double rows, out double cost);
         return built with { Node = built.Node with { Estimate = new PlanEstimate(rows, cost) } };
+    }
+
+    /// <summary>True when an index finds the partners of few rows, or at their own place. Other joins may need an exchange.</summary>
+    private bool KeepsOrderCheaply(OrderWish? wish, BoundSource right, List<BoundExpression> on)
+    {
+        return wish is not null && (wish.Limit <= FewLookups || on.Exists(JoinsKeys))
+            && right is BoundTableSource table && FindLookup(table, on, Partitions.RowsOf(table.Table)) is not null;
+
+        bool JoinsKeys(BoundExpression term) =>
+            term is BoundComparison { Operator: ComparisonOperator.Equal } equal && IsKey(equal.Left) && IsKey(equal.Right);
+
+        bool IsKey(BoundExpression side) => Conditions.Bare(side) is BoundColumn column
+            && tableOf.GetValueOrDefault(column.Range)?.Table.Spread?.KeyFields is [var only] && only == column.Column;
     }
 
     private BoundExpression Substituted(BoundExpression e)
@@ -528,7 +544,9 @@ public sealed partial class Planner
         rows = kind == JoinKind.Full ? left.Rows + right.Rows : Math.Max(left.Rows, lookup is null ? left.Rows : left.Rows * lookup.Rows);
         double hashCost = isHashable ? left.Cost + right.Cost + (right.Rows * HashBuildCost) + (left.Rows * HashProbeCost) : double.MaxValue;
         double lookupCost = lookup is null ? double.MaxValue : left.Cost + LookupCost(right.Table!, lookup, left.Rows);
-        if (kind == JoinKind.Left && FindRangeJoin(right, conditions) is { } range && left.Cost + (left.Rows * range.Cost) < Math.Min(lookupCost, hashCost))
+        double loopCost = left.Cost + right.Cost + (left.Rows * LoopUnitCost(right));
+        double rival = Math.Min(lookupCost, isHashable || !IsSpread(right.Table) ? hashCost : loopCost);
+        if (kind == JoinKind.Left && FindRangeJoin(right, conditions) is { } range && left.Cost + (left.Rows * range.Cost) < rival)
         {
             cost = left.Cost + (left.Rows * range.Cost);
             return BuildRangeJoin(left.Built, right, range, kind, conditions);
@@ -546,7 +564,7 @@ public sealed partial class Planner
             return BuildHash(left.Built, BuildUnit(right), kind, conditions, right.Ranges);
         }
 
-        cost = left.Cost + right.Cost + (left.Rows * LoopUnitCost(right));
+        cost = loopCost;
         return BuildLoop(left.Built, right, kind, conditions);
     }
 }

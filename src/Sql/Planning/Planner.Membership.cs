@@ -13,8 +13,7 @@ public sealed partial class Planner
     private BoundSubquery? AsMembership(BoundSubquery subquery)
     {
         BoundQuery query = subquery.Query;
-        if (subquery.Kind != SubqueryKind.Exists || query is not { Limit: null, Offset: null, Ctes.Count: 0, LockedTables.Count: 0 }
-            || query.Body is not BoundSelect { From: { } from, IsGrouped: false, IsDistinct: false, DistinctOn.Count: 0, HasWindows: false, HasSetReturning: false } select)
+        if (subquery.Kind != SubqueryKind.Exists || PlainSelect(query) is not { From: { } from } select)
         {
             return null;
         }

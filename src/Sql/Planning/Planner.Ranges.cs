@@ -26,11 +26,18 @@ public sealed partial class Planner
             return null;
         }
 
+        // Each range of a spread table may cost a round trip. A join by an equality goes in batches, or runs at the places.
+        bool isSpread = IsSpread(unit.Table);
+        if (isSpread && conditions.Any(term => IsHashable(term, unit.Ranges)))
+        {
+            return null;
+        }
+
         Access access = ChooseAccess(unit.Table, [.. conditions, .. unit.Local], null);
         BoundExpression?[] values = [access.Range.Lower?.Value, access.Range.Upper?.Value, access.Range.InArray, .. access.Range.In ?? []];
         values = [.. values, .. access.Lookup?.Operands ?? []];
         return values.Any(value => value is not null && Reads(value, _ => true))
-            ? access with { Cost = access.Cost + TripCost(unit.Table) }
+            ? access with { Cost = access.Cost + (isSpread ? RoundTripCost : 0) }
             : null;
     }
 
@@ -72,11 +79,11 @@ public sealed partial class Planner
             {
                 BoundSubquery { Kind: SubqueryKind.Any, Comparison: ComparisonOperator.Equal, Left: [var column] } list
                     when CanProbe(column, list with { Left = [], Condition = null }, block)
-                        && IsShortList(list.Query, column, block) =>
+                        && MayList(column) && IsShortList(list.Query, column, block) =>
                     new BoundComparison(ComparisonOperator.Equal, column, AddValues(list, list.Columns[0].Type, block)),
                 BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal, Array: BoundSubquery list } any
                     when list.Kind == SubqueryKind.Array && list.Query.ResultColumns![0].Type == any.Left.Type
-                        && CanProbe(any.Left, list, block) =>
+                        && CanProbe(any.Left, list, block) && MayList(any.Left) =>
                     new BoundComparison(ComparisonOperator.Equal, any.Left, AddValues(list, any.Left.Type, block)),
                 var other => other,
             };
@@ -101,6 +108,9 @@ public sealed partial class Planner
             return;
         }
 
+        // A condition without columns may guard a value, as "n <> 0" guards a division.
+        List<BoundExpression> guards =
+            block.Terms.FindAll(term => MaskOf(term, block) == 0 && !Conditions.IsVolatile(term) && !Conditions.IsNever(term));
         var range = new BoundRange("", [.. found.Select(one => new RangeColumn("subquery", one.Value.Type))]);
         var columns = new List<(BoundExpression, BoundExpression)>();
         foreach ((int term, bool isLeft, BoundExpression value) in found)
@@ -111,8 +121,14 @@ public sealed partial class Planner
         }
 
         var row = new OneRowNode { Estimate = new PlanEstimate(1, 0) };
-        AddUnit(block, LeafUnit(range, _ => AddColumns(new Built(row, new Layout(0)), columns)));
+        block.Terms.RemoveAll(guards.Contains);
+        AddUnit(block, LeafUnit(range, _ => AddColumns(Filter(new Built(row, new Layout(0)), guards), columns)));
     }
+
+    private BoundTableSource SourceOf(BoundExpression column) => tableOf[((BoundColumn)Conditions.Bare(column)).Range];
+
+    /// <summary>False inside a subplan that reads other replicasets. Each of its runs would compute the list again.</summary>
+    private bool MayList(BoundExpression column) => outer is null || TripCost(SourceOf(column)) == 0;
 
     private bool CanProbe(BoundExpression operand, BoundExpression value, Block block) => Conditions.HasSubquery(value)
         && Conditions.Bare(operand) is BoundColumn column && block.UnitOf.TryGetValue(column.Range, out int unit)
@@ -137,17 +153,20 @@ public sealed partial class Planner
     /// <summary>False where a semi-join does better: it need not read all of a single table.</summary>
     private bool IsShortList(BoundQuery query, BoundExpression column, Block block)
     {
+        double trip = TripCost(SourceOf(column));
         if (query.Body is not BoundSelect { From: BoundTableSource inner } select || !Conditions.CanMerge(query, select))
         {
-            return true;
+            // The places can run a semi-join by themselves, whatever its size.
+            return trip == 0 || PlainSelect(query) is null;
         }
 
         var terms = new List<BoundExpression>();
         Conditions.Split(select.Where, terms);
-        double outerRows = Partitions.RowsOf(tableOf[((BoundColumn)Conditions.Bare(column)).Range].Table), innerRows = Partitions.RowsOf(inner.Table);
+        double outerRows = Partitions.RowsOf(SourceOf(column).Table), innerRows = Partitions.RowsOf(inner.Table);
         outerRows *= ShareOf(block.Terms.Where(term => long.PopCount(MaskOf(term, block)) == 1 && !Conditions.HasSubquery(term)), outerRows);
         double probe = DescentCost + RowCost;
-        return innerRows * ShareOf(terms, innerRows) * probe < outerRows && ChooseAccess(inner, terms, null).Cost < outerRows * probe;
+        return innerRows * ShareOf(terms, innerRows) * (probe + trip) < outerRows
+            && ChooseAccess(inner, terms, null).Cost < outerRows * probe;
     }
 
     /// <summary>Adds a unit with the different values of a list. Returns its column.</summary>

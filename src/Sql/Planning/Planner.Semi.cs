@@ -33,6 +33,12 @@ public sealed partial class Planner
         return semis;
     }
 
+    /// <summary>The body of a query that only joins and filters; else null.</summary>
+    private static BoundSelect? PlainSelect(BoundQuery query) =>
+        query is { Limit: null, Offset: null, Ctes.Count: 0, LockedTables.Count: 0 }
+        && query.Body is BoundSelect { From: not null, IsGrouped: false, IsDistinct: false, DistinctOn.Count: 0 } select
+        && select is { HasWindows: false, HasSetReturning: false } ? select : null;
+
     private SemiJoin? AsSemiJoin(BoundExpression term, Block block)
     {
         bool isNegated = term is BoundNot;
@@ -43,8 +49,7 @@ public sealed partial class Planner
         }
 
         BoundQuery query = subquery.Query;
-        if (query.Body is not BoundSelect { From: not null } select || query.Limit is not null || query.Offset is not null || query.Ctes.Count > 0 || query.LockedTables.Count > 0
-            || select.IsGrouped || select.IsDistinct || select.DistinctOn.Count > 0 || select.HasWindows || select.HasSetReturning || IsTiedElsewhere(select, block))
+        if (PlainSelect(query) is not { From: not null } select || IsTiedElsewhere(select, block))
         {
             return null;
         }

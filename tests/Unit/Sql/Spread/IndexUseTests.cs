@@ -41,7 +41,35 @@ public sealed partial class IndexUseTests
         Assert.True(Rows().Matches(plan).Max(rows => int.Parse(rows.Groups[1].Value, CultureInfo.InvariantCulture)) < 2000, plan);
     }
 
+    /// <summary>Finding the rows of each key or range alone would take many requests.</summary>
     [Theory]
+    [InlineData("select count(p.id) from o left join p on p.id between v and v + 1")]
+    [InlineData("select count(*) from o where id in (select o from line where q < 300)")]
+    [InlineData("select count(*) from o where id in (select o from line join p on p.id = o)")]
+    [InlineData("select sum(q) from o join line on o = id and n > v where id < 40")]
+    public async Task The_places_still_join_many_rows(string sql)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+
+        Assert.InRange(await twins.CountCallsAsync($"{sql} option (sql_motion_row_max = 200)"), 1, 30);
+    }
+
+    [Fact]
+    public async Task A_list_inside_a_correlated_subquery_is_computed_once()
+    {
+        await using SpreadTwins twins = await OpenAsync();
+        const string List = "select o from line group by o having count(*) > 5";
+
+        string plan = await twins.Spread.RunAsync(
+            $"explain analyze select (select count(*) from o where v = g.id and id in ({List})) from g where id < 3");
+
+        Assert.Matches("places of line[^>]*loops=1", plan);
+        Assert.DoesNotMatch("places of line[^>]*loops=3", plan);
+    }
+
+    [Theory]
+    [InlineData("select count(*) from o where (select min(v) from o) <> 0 and id = 100 / (select min(v) from o)", "(0)")]
+    [InlineData("select count(*) from o where (select max(v) from o) <> 0 and id = 100 / (select max(v) from o)", "(1)")]
     [InlineData("select * from o where id = (select id from o where id < 3)", "21000")]
     [InlineData("select count(*) from o where id > (select id from o where id < 0) + 1", "(0)")]
     [InlineData("select count(*) from o where id in (select nullif(v, 3) from o order by id limit 20)", "(5)")]
