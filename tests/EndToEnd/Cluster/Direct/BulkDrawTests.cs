@@ -42,13 +42,22 @@ public sealed class BulkDrawTests(DirectCluster cluster) : IAsyncLifetime
             $"INSERT INTO {s}.p (n) SELECT 5000 + g + 0 / (40 - g) FROM generate_series(1, 99) g",
             $"INSERT INTO {s}.p (n) VALUES (9001), (9002), (1)",
             $"INSERT INTO {s}.p (n) SELECT unnest(ARRAY[{Rows(6000, 20, n => $"{n}")}]) RETURNING other",
-            $"INSERT INTO {s}.p (n) SELECT set_config('a.b', g::text, true)::int FROM generate_series(7001, 7003) g "
-                + "RETURNING current_setting('a.b')",
             $"INSERT INTO {s}.p (n) VALUES (currval('{s}.p_id_seq') + 10000)",
             Summary,
         ];
 
         Assert.Equal(await cluster.InSessionAsync(Reset, statements), await cluster.UntilAllDirectAsync("i3", Reset, statements));
+    }
+
+    /// <summary>Counting the rows first would leave the last row's setting for all.</summary>
+    [Fact]
+    public async Task A_setting_that_each_row_changes_is_seen_by_that_row()
+    {
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT count(*) FROM {s}.p");
+        const string Source = "SELECT set_config('a.b', g::text, true)::int FROM generate_series(1, 40) g";
+
+        Assert.Equal("1", await RunAsync(client, $"INSERT INTO {s}.p (n) {Source} RETURNING current_setting('a.b')"));
     }
 
     [Fact]
