@@ -52,19 +52,13 @@ public sealed partial class ExecutionContext
         : Transaction.LockRow(spaceId, primaryKey, isShown, out tuple);
 
     /// <summary>Locks a row that the statement found in its view. Gone when its newest version, which <paramref name="latest"/> is, is not that of the view.</summary>
-    /// <param name="waits">False when the caller goes on without a lock that is taken.</param>
+    /// <param name="waits">False when the caller goes on without a lock that is taken. It has to stop the wait then.</param>
     internal WriteResult LockFound(uint spaceId, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> latest)
     {
         RequireUnchanged(spaceId, primaryKey);
-        WriteResult result = Spread?.Find(spaceId) is { } table
+        return Spread?.Find(spaceId) is { } table
             ? Spread.Transaction.LockFound(table, primaryKey, mode, waits, out latest)
             : Transaction.LockFound(spaceId, primaryKey, mode, out latest);
-        if (!waits)
-        {
-            Transaction.StopWaiting();
-        }
-
-        return result;
     }
 
     /// <inheritdoc cref="IShardedTransaction.ShareKey"/>

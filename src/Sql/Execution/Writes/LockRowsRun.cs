@@ -96,13 +96,7 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
             if (result.Outcome == WriteOutcome.MustWait && !waits)
             {
                 skip = true;
-
-                // Only the home knows whether such a holder is still open. It repeats the statement after the error.
-                bool isUncertain = Context.Evaluation.IsAway && Context.Transaction.MayWaitForEnded(result.Wait!);
-                Context.Evaluation.NeedsHome |= isUncertain;
-                return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
-                    ? null
-                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{table.Name}\"");
+                return GiveUp(table, result.Wait!);
             }
 
             if (WaitFor(result, null, null, Context) is { } wait)
@@ -112,5 +106,25 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
         }
 
         return null;
+    }
+
+    /// <summary>Ends the wait for a row under NOWAIT or SKIP LOCKED. Returns the wait instead if it has got the lock meanwhile.</summary>
+    private Task? GiveUp(TableDef table, Task wait)
+    {
+        // The holders are known only while the wait lasts.
+        bool isUncertain = Context.Evaluation.IsAway && Context.Transaction.MayWaitForEnded(wait);
+        Context.Transaction.StopWaiting();
+
+        // A wait at another replicaset also completes when it is given up.
+        if (isUncertain && Context.Spread is null && wait.IsCompletedSuccessfully)
+        {
+            return wait;
+        }
+
+        // Only the home knows whether such a holder is still open. It repeats the statement after the error.
+        Context.Evaluation.NeedsHome |= isUncertain;
+        return shape.Waiting == RowLockWait.SkipLocked && !isUncertain
+            ? null
+            : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{table.Name}\"");
     }
 }

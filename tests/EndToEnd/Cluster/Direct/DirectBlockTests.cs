@@ -139,6 +139,23 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_worker_that_skips_its_row_stays_direct()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection worker = await cluster.Processes["i2"].OpenAsync();
+
+        // A block that was handed over meanwhile sends the worker to the home.
+        await cluster.Processes.UntilAsync("the worker is direct", async () =>
+        {
+            await using NpgsqlConnection holder = await cluster.BeginAsync(t);
+            (object? found, bool isDirect) = await cluster.TellAsync(worker, $"SELECT n FROM {t} WHERE id = {Key} FOR UPDATE SKIP LOCKED");
+            await RunAsync(holder, "ROLLBACK");
+            Assert.Null(found);
+            return isDirect;
+        });
+    }
+
+    [Fact]
     public async Task A_row_that_it_has_only_locked_stays_locked_and_other_rows_stay_direct()
     {
         string t = await cluster.TableAsync(), write = $"UPDATE {t} SET n = 1 WHERE id = {Key}";
