@@ -1,6 +1,6 @@
 using Picodata.Core;
-using Picodata.Sql.Types;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
