@@ -6,6 +6,14 @@ namespace Picodata.Sql;
 /// <summary>Takes conditions apart.</summary>
 internal static class Conditions
 {
+    /// <inheritdoc cref="Split"/>
+    public static List<BoundExpression> Terms(BoundExpression? condition)
+    {
+        var terms = new List<BoundExpression>();
+        Split(condition, terms);
+        return terms;
+    }
+
     /// <summary>Splits at AND into terms; TRUE falls away; NOT is pushed inwards where that is exact.</summary>
     public static void Split(BoundExpression? condition, List<BoundExpression> terms)
     {

@@ -27,8 +27,7 @@ internal static class PolicyBinder
             return source;
         }
 
-        var conditions = new List<BoundExpression>();
-        Conditions.Split(source.Policy, conditions);
+        List<BoundExpression> conditions = Conditions.Terms(source.Policy);
         foreach (PolicyCommand command in commands)
         {
             conditions.AddRange(ConditionsOf(context, source.Table, source.Range, command, isNew: false).Select(check => check.Condition));

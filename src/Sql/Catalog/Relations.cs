@@ -351,6 +351,8 @@ public sealed class TableDef : Relation
 
     public TableIndex? PrimaryIndex => Indexes.Count > 0 && Indexes[0].IsPrimary ? Indexes[0] : null;
 
+    public bool IsInUniqueKey(int ordinal) => Indexes.Any(index => index.IsUnique && index.Parts.Any(part => part.Ordinal == ordinal));
+
     /// <summary>Null unless it is a materialized view.</summary>
     internal MaterializedView? Materialized { get; init; }
 

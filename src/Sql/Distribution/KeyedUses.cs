@@ -212,8 +212,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     {
         bool IsColumn(BoundExpression side) => Conditions.Bare(side) is BoundSlot { Slot: var slot } && slot >= first && ordinals[slot - first] == ordinal;
 
-        var terms = new List<BoundExpression>();
-        Conditions.Split(condition, terms);
+        List<BoundExpression> terms = Conditions.Terms(condition);
         return terms.OfType<BoundComparison>().Where(term => term.Operator == ComparisonOperator.Equal)
             .Select(term => Known(IsColumn(term.Left) ? term.Right : IsColumn(term.Right) ? term.Left : null, null)).FirstOrDefault(value => value is not null);
     }

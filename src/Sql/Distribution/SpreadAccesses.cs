@@ -153,7 +153,7 @@ internal sealed class SpreadAccesses
     public static FragmentKey? KeyAmong(TableScanNode scan, IReadOnlyList<FragmentParameter> parameters)
     {
         List<BoundExpression> values = [.. parameters.Select(parameter => Conditions.Bare(parameter.Value))];
-        List<BoundExpression> terms = FragmentFrom.Terms(scan.Filter);
+        List<BoundExpression> terms = Conditions.Terms(scan.Filter);
         int[] key = [.. scan.Table.Distribution.Columns.Select(ordinal =>
             (OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms, values.Contains)) is [var only]
             && only.Type.Kind == scan.Table.Columns[ordinal].Type.Kind ? values.IndexOf(Conditions.Bare(only)) : -1)];

@@ -87,8 +87,7 @@ internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IRe
         foreach (BoundExpression branch in either.Operands)
         {
             RunningStatement.ThrowIfCancelled();
-            List<BoundExpression> terms = [];
-            Conditions.Split(branch, terms);
+            List<BoundExpression> terms = Conditions.Terms(branch);
             List<Choice> ways = Find(terms, [.. known, .. terms], depth + 1);
             if (treeAccess(terms) is { Index: { } index, Range.IsAll: false } tree)
             {

@@ -23,8 +23,7 @@ public sealed partial class Planner
         bool isTiedElsewhere = false;
         List<BoundRange> inner = RangesWithin(from);
         QueryWalker.VisitSource(from, node => isTiedElsewhere |= node is BoundColumn column && !inner.Contains(column.Range));
-        var terms = new List<BoundExpression>();
-        Conditions.Split(select.Where, terms);
+        List<BoundExpression> terms = Conditions.Terms(select.Where);
         if (isTiedElsewhere || terms.Exists(Conditions.HasSubquery))
         {
             return null;

@@ -140,14 +140,9 @@ public sealed partial class Planner
     /// <summary>True when an index has a column, and the conditions give one value to each part before it.</summary>
     private static bool LeadsTo(TableIndex index, BoundColumn column, Block block)
     {
-        return index.Parts.SkipWhile(part => part.Ordinal != column.Column && block.Terms.Exists(term => Fixes(term, part.Ordinal)))
+        List<ColumnTerm> terms = ColumnTerms.Of(column.Range, block.Terms.FindAll(term => term is BoundComparison));
+        return index.Parts.SkipWhile(part => part.Ordinal != column.Column && FindEqual(terms, part.Ordinal) >= 0)
             .Take(1).Any(part => part.Ordinal == column.Column);
-
-        bool Fixes(BoundExpression term, int ordinal) => term is BoundComparison { Operator: ComparisonOperator.Equal } equal
-            && (IsValueOf(equal.Left, equal.Right, ordinal) || IsValueOf(equal.Right, equal.Left, ordinal));
-
-        bool IsValueOf(BoundExpression own, BoundExpression value, int ordinal) =>
-            OwnColumn(own, column.Range) is { } other && other.Column == ordinal && IsFixed(value, column.Range, other);
     }
 
     /// <summary>False where a semi-join does better: it need not read all of a single table.</summary>
@@ -160,8 +155,7 @@ public sealed partial class Planner
             return trip == 0 || PlainSelect(query) is null;
         }
 
-        var terms = new List<BoundExpression>();
-        Conditions.Split(select.Where, terms);
+        List<BoundExpression> terms = Conditions.Terms(select.Where);
         double outerRows = Partitions.RowsOf(SourceOf(column).Table), innerRows = Partitions.RowsOf(inner.Table);
         outerRows *= ShareOf(block.Terms.Where(term => long.PopCount(MaskOf(term, block)) == 1 && !Conditions.HasSubquery(term)), outerRows);
         double probe = DescentCost + RowCost;

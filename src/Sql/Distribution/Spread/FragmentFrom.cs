@@ -39,8 +39,8 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
             ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,
             HashJoinNode { IsNullAware: false } join => Join(new Joint(
-                join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Terms(join.Residual)], join.Right.Columns.Count)),
-            NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Terms(join.Condition), join.Right.Columns.Count)),
+                join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Conditions.Terms(join.Residual)], join.Right.Columns.Count)),
+            NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Conditions.Terms(join.Condition), join.Right.Columns.Count)),
             IndexLookupJoinNode join => Lookup(join),
             AggregateNode { GroupingSets.Count: 0 } groups => Groups(groups, [.. groups.Keys.Select(key => key.Expression)], groups.Aggregates),
             DistinctNode distinct => Groups(distinct, [.. distinct.Columns.Select((column, i) => new BoundSlot(i, column.Type))], []),
@@ -62,7 +62,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         var rest = new List<BoundExpression>();
         int guards = scan.Guards;
         bool isGuardedAtHome = false;
-        foreach (BoundExpression term in Terms(scan.Filter))
+        foreach (BoundExpression term in Conditions.Terms(scan.Filter))
         {
             // behind a policy that is asked at home, so is everything
             if (!isGuardedAtHome && text.Of(PlacedRows.Over(term, row)) is { } condition)
@@ -99,13 +99,6 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     /// <summary>An expression over a join's right row, over the row of both; with a negative width the other way.</summary>
     private static BoundExpression Behind(BoundExpression expression, int width) =>
         ExpressionRewriter.Rewrite(expression, part => part is BoundSlot slot ? slot with { Slot = slot.Slot + width } : null);
-
-    public static List<BoundExpression> Terms(BoundExpression? condition)
-    {
-        var terms = new List<BoundExpression>();
-        Conditions.Split(condition, terms);
-        return terms;
-    }
 
     private bool IsSpread(TableDef table) => table is { Spread: not null, PrimaryIndex: not null } && isSpread(table.SpaceId);
 
@@ -157,7 +150,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     private List<string>? Write(IEnumerable<BoundExpression> conditions, IReadOnlyList<BoundExpression> row)
     {
         var written = new List<string>();
-        foreach (BoundExpression term in conditions.SelectMany(Terms))
+        foreach (BoundExpression term in conditions.SelectMany(Conditions.Terms))
         {
             if (text.Of(PlacedRows.Over(term, row)) is not { } condition)
             {
@@ -189,7 +182,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     {
         int[] parts = [.. join.Index.Parts.Take(join.Key.Count).Select(part => part.Ordinal)];
         int left = join.Left.Columns.Count;
-        ILookup<bool, BoundExpression> terms = Terms(join.Condition).ToLookup(term => !ExpressionRewriter.Any(term, part => part is BoundSlot slot && slot.Slot < left));
+        ILookup<bool, BoundExpression> terms = Conditions.Terms(join.Condition).ToLookup(term => !ExpressionRewriter.Any(term, part => part is BoundSlot slot && slot.Slot < left));
         BoundExpression? filter = Conditions.Join([.. terms[true].Select(term => Behind(term, -left))]);
         var scan = new FullScanNode(join.Table, join.Alias, [.. join.Ordinals, .. parts], filter) { Estimate = new PlanEstimate(Math.Max(1, estimateRows(join.Table.SpaceId)), 0) };
         IEnumerable<BoundExpression> key = join.Key.Select((value, i) => Equal(new BoundSlot(left + join.Ordinals.Count + i, join.Table.Columns[parts[i]].Type), value));

@@ -20,8 +20,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>Joins that are to be made at home, because places could not make them: only what is below them is looked at.</summary>
     private readonly HashSet<PlanNode> atHome = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>What sets the cells of the correlated plan that is being rewritten; null outside of one.</summary>
-    private (OuterRows Rows, IReadOnlyList<OuterBinding> Bindings)? outer;
+    private ProbePlanner Probes => field ??= new ProbePlanner(isSpread, Rewrite);
 
     /// <summary>False while the places lack the transaction's types or tables. They then give tuples as they are stored.</summary>
     public bool KnowDefinitions { get; init; } = true;
@@ -47,20 +46,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Rewrite(PlanNode node, bool isOrdered)
     {
         StackGuard.Check();
-        return outer is var (rows, bindings) && rows.ProbeOf(node, bindings) is { } probe
-            ? Correlated(node, isOrdered, null, []) with { Probe = probe }
-            : Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
-    }
-
-    /// <summary>Rewrites a plan that runs once for each outer row.</summary>
-    /// <param name="rows">Null if these are not read ahead.</param>
-    private PlanNode Correlated(PlanNode plan, bool isOrdered, OuterRows? rows, IReadOnlyList<OuterBinding> bindings)
-    {
-        (OuterRows, IReadOnlyList<OuterBinding>)? before = outer;
-        outer = rows is null || bindings.Count == 0 ? null : (rows, bindings);
-        PlanNode rewritten = Rewrite(plan, isOrdered);
-        outer = before;
-        return rewritten;
+        return Probes.Probed(node, isOrdered) ?? Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
     }
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
@@ -175,7 +161,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         PlanNode node = query.Node(isOrdered ? query.AddOrder() : [], isMerged: true);
         if (query.Rest.Count > 0)
         {
-            node = Guarded(node, [.. query.Rest], scan);
+            node = Probes.Guarded(node, [.. query.Rest], scan);
         }
 
         return Cut(node, scan.Ordinals.Count);
@@ -184,19 +170,10 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>A scan of whole tuples. Its conditions from the first one with a probe on stand above it, so that it can be read ahead.</summary>
     private PlanNode Tuples(TableScanNode scan)
     {
-        (BoundExpression? own, BoundExpression[] above) = scan is PointGetNode ? (scan.Filter, []) : Divide(scan.Filter);
+        (BoundExpression? own, BoundExpression[] above) = scan is PointGetNode ? (scan.Filter, []) : Probes.Divide(scan.Filter);
         string places = SpreadAccesses.HasKeyInRange(scan) ? ByKey : PlacesOf([scan]);
-        PlanNode node = Placed(scan with { Filter = own is null ? null : Inner(own, null) }, scan.Table, places);
-        return Guarded(node, above, scan);
-    }
-
-    /// <summary>Puts terms of a scan above it. Its policy comes first, so no hidden row is read ahead for the others.</summary>
-    private PlanNode Guarded(PlanNode rows, BoundExpression[] terms, TableScanNode scan)
-    {
-        var policy = new HashSet<BoundExpression>(FragmentFrom.Terms(scan.Filter).Take(scan.Guards), ReferenceEqualityComparer.Instance);
-        int end = Array.FindLastIndex(terms, policy.Contains) + 1;
-        rows = end == 0 ? rows : Filtered(rows, terms[..end], scan.Estimate);
-        return end == terms.Length ? rows : Filtered(rows, terms[end..], scan.Estimate);
+        PlanNode node = Placed(scan with { Filter = own is null ? null : Probes.Inner(own, null) }, scan.Table, places);
+        return Probes.Guarded(node, above, scan);
     }
 
     /// <summary>The same for an inner join at the home. Null if it has no such condition.</summary>
@@ -204,28 +181,12 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         (PlanNode Join, BoundExpression[] Above) parts = join switch
         {
-            HashJoinNode { Kind: JoinKind.Inner } n when Divide(n.Residual) is var (own, above) => (n with { Residual = own }, above),
-            IndexLookupJoinNode { Kind: JoinKind.Inner } n when Divide(n.Condition) is var (own, above) =>
+            HashJoinNode { Kind: JoinKind.Inner } n when Probes.Divide(n.Residual) is var (own, above) => (n with { Residual = own }, above),
+            IndexLookupJoinNode { Kind: JoinKind.Inner } n when Probes.Divide(n.Condition) is var (own, above) =>
                 (n with { Condition = own }, above),
             _ => (join, []),
         };
-        return parts.Above.Length == 0 ? null : Filtered(Inputs(parts.Join, isOrdered), parts.Above, join.Estimate);
-    }
-
-    /// <summary>Splits a condition before its first term with a probe.</summary>
-    private (BoundExpression? Before, BoundExpression[] Later) Divide(BoundExpression? condition)
-    {
-        BoundExpression[] terms = [.. FragmentFrom.Terms(condition)];
-        int first = Array.FindIndex(terms, new OuterRows(isSpread).Serves);
-        return first < 0 ? (condition, []) : (Conditions.Join(terms[..first]), terms[first..]);
-    }
-
-    /// <param name="input">It has been rewritten.</param>
-    private FilterNode Filtered(PlanNode input, BoundExpression[] terms, PlanEstimate estimate)
-    {
-        var rows = new OuterRows(isSpread);
-        BoundExpression condition = Inner(Conditions.Join(terms)!, rows);
-        return new FilterNode(rows.Mark(input), condition) { Estimate = estimate };
+        return parts.Above.Length == 0 ? null : Probes.Filtered(Inputs(parts.Join, isOrdered), parts.Above, join.Estimate);
     }
 
     /// <summary>Takes columns away that were only there for the order.</summary>
@@ -241,10 +202,6 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
         return Together(query, merged, node, isOrdered);
     }
-
-    /// <summary>Sorts the groups of an aggregate if their order is needed.</summary>
-    public static PlanNode InGroupOrder(AggregateNode groups, bool isNeeded) => !isNeeded ? groups
-        : new SortNode(groups, [.. groups.Keys.Select(key => new BoundSortKey(key.Expression, false, true))]) { Estimate = groups.Estimate };
 
     private PlanNode? Distinct(DistinctNode node) =>
         Selection(node.Input) is { Width: > 0 } query ? Together(query, node with { Input = query.Node([], isMerged: false, head: "DISTINCT ") }, node, isOrdered: false) : null;
@@ -265,50 +222,14 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         return Together(query, node with { Input = Cut(query.Node(query.AddOrder(), isMerged: true, limit: query.Limit(node.Count!, node.Offset)), width) }, node, isOrdered: true);
     }
 
-    /// <summary>The same expression, with plans of subqueries that were looked at.</summary>
-    /// <param name="rows">Those that it is evaluated over; null if they are not read ahead.</param>
-    private BoundExpression Inner(BoundExpression expression, OuterRows? rows) => ExpressionRewriter.Rewrite(
-        expression, part => part is SubPlanExpression inner ? inner with { Plan = Correlated(inner.Plan, true, rows, inner.Bindings) } : null);
-
-    /// <summary>The same for a node that evaluates subqueries over each row of an input. These come first, and may mark the input.</summary>
-    private PlanNode WithSubqueries(PlanNode node, bool isOrdered, OuterRows rows) => node switch
-    {
-        FilterNode n => n with { Condition = Inner(n.Condition, rows), Input = rows.Mark(Rewrite(n.Input, isOrdered)) },
-        ProjectNode n => n with
-        {
-            Outputs = [.. n.Outputs.Select(output => output with { Expression = Inner(output.Expression, rows) })],
-            Input = rows.Mark(Rewrite(n.Input, isOrdered)),
-        },
-        AggregateNode n => n with
-        {
-            Keys = [.. n.Keys.Select(key => key with { Expression = Inner(key.Expression, rows) })],
-            Aggregates = [.. n.Aggregates.Select(call => call with
-            {
-                Arguments = [.. call.Arguments.Select(value => Inner(value, call.KeyArguments == 0 ? rows : null))],
-                Filter = call.Filter is null ? null : Inner(call.Filter, rows),
-            })],
-            Input = rows.Mark(Rewrite(n.Input, n.Sorted || n.Aggregates.Any(FragmentFrom.NeedsOrder))),
-        },
-        NestedLoopJoinNode n => n with
-        {
-            Right = n.Bindings.Count == 0 ? Rewrite(n.Right, isOrdered) : Correlated(n.Right, isOrdered, rows, n.Bindings),
-            Left = rows.Mark(Rewrite(n.Left, isOrdered)),
-        },
-        UpdateNode n => Placed(
-            n with
-            {
-                Assignments = [.. n.Assignments.Select(one => one with { Value = Inner(one.Value, rows) })],
-                Source = rows.Mark(Rewrite(n.Source, false)),
-            },
-            n.Table, "each row's"),
-        _ => node,
-    };
-
     /// <summary>The same node over inputs that were looked at.</summary>
     private PlanNode Inputs(PlanNode node, bool isOrdered) => node switch
     {
-        FilterNode or ProjectNode or AggregateNode or NestedLoopJoinNode or UpdateNode =>
-            WithSubqueries(node, isOrdered, new OuterRows(isSpread)),
+        FilterNode or ProjectNode or AggregateNode or NestedLoopJoinNode => Probes.WithSubqueries(node, isOrdered),
+        // A new key is checked at once, so "SET id = id - 1" needs the scan's order.
+        UpdateNode n => Placed(
+            Probes.WithSubqueries(n, !IsJoin(n.Source) && n.Assignments.Any(one => n.Table.IsInUniqueKey(one.Ordinal))),
+            n.Table, "each row's"),
         ProjectSetNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         SortNode n => n with { Input = Rewrite(n.Input, false) },
         TopNNode n => n with { Input = Rewrite(n.Input, false) },

@@ -49,13 +49,18 @@ internal sealed class SpreadPartitions
         PartitionScanNode all = partitions with { Inputs = inputs, Order = node is LimitNode ? partitions.Order : [] };
         return node switch
         {
-            AggregateNode groups => PushDown.InGroupOrder(
-                merging! with { Input = all with { NeedsInput = true } }, groups.Sorted && isOrdered),
+            AggregateNode groups => InGroupOrder(merging! with { Input = all with { NeedsInput = true } }, groups.Sorted && isOrdered),
             DistinctNode distinct => distinct with { Input = all },
             TopNNode top => top with { Input = all },
             _ => (LimitNode)node with { Input = project is null ? all : project with { Input = all } },
         };
     }
+
+    private static PlanNode InGroupOrder(AggregateNode groups, bool isNeeded) => !isNeeded ? groups
+        : new SortNode(groups, [.. groups.Keys.Select(key => new BoundSortKey(key.Expression, false, true))])
+        {
+            Estimate = groups.Estimate,
+        };
 
     /// <summary>A limit selects the scan's own columns, which a merge of the partitions may need.</summary>
     private PlanNode? Selected(FragmentQuery query, TableScanNode scan) => node switch

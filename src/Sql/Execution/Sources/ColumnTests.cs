@@ -11,8 +11,7 @@ internal sealed class ColumnTests(int width, (int Ordinal, int Slot, Evaluator T
     /// <summary>Returns null when the filter has no such term.</summary>
     public static ColumnTests? Of(VirtualScanNode scan, Func<BoundExpression, Evaluator> compile)
     {
-        List<BoundExpression> terms = [];
-        Conditions.Split(scan.Filter, terms);
+        List<BoundExpression> terms = Conditions.Terms(scan.Filter);
         (int, int, Evaluator)[] tests =
         [
             .. from term in terms

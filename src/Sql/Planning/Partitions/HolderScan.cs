@@ -50,8 +50,7 @@ internal sealed class HolderScan
     /// <summary>The conditions of the holder's scan: the bound first, so that no other condition sees a row of another partition.</summary>
     public List<BoundExpression> ConditionsOf(SplitConditions conditions)
     {
-        var terms = new List<BoundExpression>();
-        Conditions.Split(Bound, terms);
+        List<BoundExpression> terms = Conditions.Terms(Bound);
         return [.. terms, .. conditions.Below.Select(Over), .. conditions.Above.SelectMany(Implied)];
     }
 

@@ -76,8 +76,7 @@ internal sealed class PartitionScanPlan
         List<BoundColumn> read = ColumnsIn(outputs.Concat(rest), scan.Source.Range);
         Layout layout = LayoutOf(read);
         BoundExpression? filter = Conditions.Join(rest) is { } all ? planner.Translate(all, layout) : null;
-        var guards = new List<BoundExpression>();
-        Conditions.Split(scan.Bound, guards);
+        List<BoundExpression> guards = Conditions.Terms(scan.Bound);
         var estimate = new PlanEstimate(Math.Max(1, access.Scanned * planner.ShareOf(rest, access.Scanned)), access.Cost);
         PlanNode node = planner.ScanNode(scan.Source, access, read.ConvertAll(column => column.Column), filter) with
         {

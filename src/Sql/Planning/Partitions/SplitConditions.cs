@@ -9,8 +9,7 @@ internal sealed class SplitConditions
     /// <param name="conditions">Those of the policies come first.</param>
     public SplitConditions(BoundTableSource source, IReadOnlyList<BoundExpression> conditions)
     {
-        var policies = new List<BoundExpression>();
-        Conditions.Split(source.Policy, policies);
+        List<BoundExpression> policies = Conditions.Terms(source.Policy);
         bool isPolicyAbove = false;
         foreach (BoundExpression condition in conditions)
         {
