@@ -236,8 +236,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
             ReadOnlyMemory<byte> row = rows[..LengthOfFirst(rows.Span)];
             rows = rows[row.Length..];
             locks?.BeginRow(number);
-            (ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple) = write == BranchWrite.Update ? WriteQueue.Split(row) : (row, row);
-            answer = await WriteAsync(write, spaceId, key, tuple).ConfigureAwait(false);
+            Range key = .., tuple = ..;
+            BranchWrite kind = write == BranchWrite.Update ? UpdateBatch.Read(row.Span, out key, out tuple) : write;
+            answer = await WriteAsync(kind, spaceId, row[key], row[tuple]).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
                 answer = answer with { Tuple = row, Row = number };
         }

@@ -200,7 +200,7 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Leaves the queue of a lock.</summary>
     ValueTask StopWaitingAsync();
 
-    /// <summary>Undoes the last batch of locks or inserts, except for so many rows at its beginning.</summary>
+    /// <summary>Undoes the last batch of locks or writes, except for so many rows at its beginning.</summary>
     ValueTask TrimBatchAsync(int rows);
 
     /// <summary>Begins a scan of the branch's row locks (<see cref="RemoteLocking.OpenRowLocks"/>).</summary>
@@ -212,7 +212,7 @@ public interface IBranch : IAsyncDisposable
     ValueTask<BranchAnswer> WriteAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple);
 
     /// <summary>Many writes at once. Stops at the first that is not Done, and gives its answer, with the row.</summary>
-    /// <param name="rows">One after the other: tuples to insert, primary keys to delete, or updates as <c>[key, tuple]</c>.</param>
+    /// <param name="rows">One after the other: tuples to insert, primary keys to delete, or steps of an <see cref="UpdateBatch"/>.</param>
     ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows);
 
     /// <summary>

@@ -14,16 +14,6 @@ internal sealed class WriteQueue(BranchWrite write, uint spaceId)
     private readonly MsgPackWriter rows = new();
     private bool isSent;
 
-    /// <summary>Takes an update apart again.</summary>
-    public static (ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple) Split(ReadOnlyMemory<byte> update)
-    {
-        var reader = new MsgPackReader(update.Span);
-        reader.ReadArrayHead();
-        int start = reader.Position;
-        reader.Skip();
-        return (update[start..reader.Position], update[reader.Position..]);
-    }
-
     /// <summary>False when the row needs another call.</summary>
     /// <param name="tuple">The new row of an update.</param>
     public bool TryAdd(BranchWrite kind, uint space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)

@@ -7,7 +7,7 @@ namespace Picodata.Sharding;
 internal delegate WriteResult RowRouter(ReadOnlySpan<byte> row, out Place? place);
 
 /// <summary>
-/// Locks or inserts many rows, with one request to each owner. The owners work at the same time, but the result is as if the rows
+/// Locks or writes many rows, with one request to each owner. The owners work at the same time, but the result is as if the rows
 /// were done in order: when one has to wait, the later ones are given back. Otherwise two equal statements could deadlock.
 /// </summary>
 internal abstract class RowBatch(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte>> rows)

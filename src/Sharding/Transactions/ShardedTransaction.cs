@@ -143,6 +143,10 @@ internal sealed class ShardedTransaction : IShardedTransaction
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple) =>
         writes.Update(table, oldPrimaryKey, newTuple);
 
+    public WriteResult UpdateAll(
+        SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done) =>
+        writes.UpdateAll(table, rows, out done);
+
     public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false) =>
         writes.Remove(table, isMove ? BranchWrite.MoveOut : BranchWrite.Delete, primaryKey);
 

@@ -86,6 +86,34 @@ internal sealed class SpreadWrites(
         return result.Outcome == WriteOutcome.Done ? Remove(table, BranchWrite.MoveOut, oldPrimaryKey) : result;
     }
 
+    public WriteResult UpdateAll(
+        SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done)
+    {
+        List<ReadOnlyMemory<byte>> steps = [];
+        List<int> rowOfStep = [];
+        WriteResult routed = default;
+        for (done = 0; done < rows.Count; done++)
+        {
+            ReadOnlySpan<byte> key = rows[done].Key.Span, tuple = rows[done].Tuple.Span;
+            string? to = null;
+            routed = router.OwnerOf(table, key, isTuple: false, out string? from);
+            routed = from is null ? routed : router.OwnerOf(table, tuple, isTuple: true, out to);
+            if (to is null)
+            {
+                break;
+            }
+
+            steps.AddRange(from == to ? [UpdateBatch.Step(key, tuple)] : [UpdateBatch.Step(key, []), UpdateBatch.Step([], tuple)]);
+            rowOfStep.AddRange(from == to ? [done] : [done, done]);
+        }
+
+        // The locked versions no longer show which keys the rows have.
+        Statement.ToUpdate = null;
+        WriteResult result = DoSteps(table, steps.ToArray(), out int doneSteps);
+        done = doneSteps < steps.Count ? rowOfStep[doneSteps] : done;
+        return doneSteps < steps.Count ? result : routed;
+    }
+
     /// <param name="write">Tells those who wait for the row whether it was deleted or has gone to another place.</param>
     public WriteResult Remove(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> primaryKey)
     {
@@ -116,6 +144,37 @@ internal sealed class SpreadWrites(
         var own = new MsgPackWriter(32);
         BucketKeys.WriteKey(own, table, tuple);
         return key.SequenceEqual(own.WrittenSpan);
+    }
+
+    /// <summary>Returns the result of the first step that is not done.</summary>
+    private WriteResult DoSteps(SpreadTable table, ArraySegment<ReadOnlyMemory<byte>> steps, out int done)
+    {
+        RowRouter route = UpdateBatch.RouterOf(
+            router.ForBatch(table, isTuple: false, default), router.ForBatch(table, isTuple: true, default));
+        for (done = 0; done < steps.Count; done++)
+        {
+            var batch = new UpdateBatch(local, table.SpaceId, steps[done..]);
+            WriteResult result = batch.Run(places.Locks, route, Statement.Cancel);
+            done += batch.Done;
+            if (result.Outcome != WriteOutcome.Gone)
+            {
+                return result;
+            }
+
+            ReadOnlySpan<byte> step = steps[done].Span;
+            result = UpdateBatch.Read(step, out Range key, out Range tuple) switch
+            {
+                BranchWrite.Insert => Insert(table, step[tuple]),
+                BranchWrite.MoveOut => Remove(table, BranchWrite.MoveOut, step[key]),
+                _ => Update(table, step[key], step[tuple]),
+            };
+            if (result.Outcome != WriteOutcome.Done)
+            {
+                return result;
+            }
+        }
+
+        return default;
     }
 
     /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>

@@ -202,6 +202,13 @@ public interface IShardedTransaction : IDisposable
     /// <summary>As <see cref="Transaction.Update"/>; the row goes to another replicaset when its distribution key says so.</summary>
     WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple);
 
+    /// <summary>
+    /// As <see cref="Update"/> for locked rows, in their order, with one request to each place. After an error, or any result but Done,
+    /// the statement must be taken back.
+    /// </summary>
+    /// <param name="done">The number of rows before the one that the result is about.</param>
+    WriteResult UpdateAll(SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done);
+
     /// <inheritdoc cref="Transaction.Delete"/>
     /// <param name="isMove">Those who wait for the row are not told that it was deleted.</param>
     WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false);

@@ -118,7 +118,7 @@ public sealed partial class ExecutionContext
         return result;
     }
 
-    private void NoteChanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    internal void NoteChanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
         RequireUnchanged(spaceId, primaryKey);
         TellOuter(spaceId, primaryKey);

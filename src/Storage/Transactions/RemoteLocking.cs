@@ -124,7 +124,7 @@ public static class RemoteLocking
     /// <summary>A position inside of the running statement, for <see cref="TrimTo"/>.</summary>
     public static (int Writes, int Locks) Position(this Transaction transaction) => (transaction.WriteCount, transaction.HeldRows.Count);
 
-    /// <summary>Undoes the inserts and frees the row locks after a position. The statement goes on, and reads as before.</summary>
+    /// <summary>Undoes the writes and frees the row locks after a position. The statement goes on, and reads as before.</summary>
     public static void TrimTo(this Transaction transaction, (int Writes, int Locks) position)
     {
         transaction.TakeBackTo(position.Writes);

@@ -54,7 +54,9 @@ internal sealed class SpreadBulk(SpreadBank bank)
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
         long[] passing = [.. ids.Take(BatchRows).Select(id => id + (1L << 40))];
         ILookup<int, long> thirds = ids.Index().ToLookup(id => id.Index % 3, id => id.Item);
-        await SpreadBank.RunAsync(home, sharded, kill, () => Insert(sharded, [.. thirds[0], .. thirds[1], .. passing]));
+        long[] renamed = [.. thirds[1].Select(id => id + (1L << 41))];
+        await SpreadBank.RunAsync(home, sharded, kill, () => Insert(sharded, [.. thirds[0], .. renamed, .. passing]));
+        await SpreadBank.RunAsync(home, sharded, kill, () => Rename(sharded, renamed, [.. thirds[1]]), needsView: true);
         await SpreadBank.RunAsync(home, sharded, kill, () => Change(sharded, [.. thirds[0]], deletes: false), needsView: true);
         await SpreadBank.RunAsync(home, sharded, kill, () => Upsert(sharded, [.. ids.Except(thirds[0])], [.. thirds[2]]));
         await SpreadBank.RunAsync(home, sharded, kill, () => Change(sharded, passing, deletes: true), needsView: true);
@@ -104,6 +106,15 @@ internal sealed class SpreadBulk(SpreadBank bank)
 
         sharded.Settle();
         return result;
+    }
+
+    /// <summary>Changes the primary keys, so most rows change their place.</summary>
+    private static WriteResult Rename(IShardedTransaction sharded, long[] from, long[] to)
+    {
+        ReadOnlyMemory<byte>[] keys = [.. from.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))];
+        WriteResult result = sharded.LockAllFound(Table, keys, RowLockMode.NoKeyUpdate, out _, deletes: false);
+        return result.Outcome != WriteOutcome.Done ? result
+            : sharded.UpdateAll(Table, [.. keys.Zip(to, (key, id) => (key, (ReadOnlyMemory<byte>)TestTables.Tuple(id, 1)))], out _);
     }
 
     private static WriteResult Change(IShardedTransaction sharded, long[] ids, bool deletes)

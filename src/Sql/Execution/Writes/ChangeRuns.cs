@@ -11,6 +11,10 @@ internal sealed record ChangeShape(WriteTarget Target, ChangedRowsShape Rows, Ro
 {
     /// <summary>Null unless checks or returning need the table's row decoded.</summary>
     public RowDecoder? WholeRow { get; } = (Rows.IsDelete ? Target.HasGuards : Target.HasChecks) || Rows.Returning.Length > 0 ? Target.Decoder : null;
+
+    /// <summary>True for an UPDATE of a unique key that does nothing else between two rows.</summary>
+    public bool BatchesKeys { get; } = Target is { Triggers: null, Exclusions: null } && Mover is null
+        && Rows.Assignments.Any(one => Target.Table.IsInUniqueKey(one.Ordinal));
 }
 
 /// <summary>
@@ -29,6 +33,7 @@ internal sealed class ChangeRun : ChangingRun
 
     /// <summary>For a spread table, many rows are changed at a time: each question to another place takes its time.</summary>
     private readonly FoundRows? batch;
+    private readonly PendingUpdates? updates;
 
     public ChangeRun(ChangeShape shape, ExecutionContext context)
         : base(shape.Rows, shape.Target.Triggers, context)
@@ -39,7 +44,10 @@ internal sealed class ChangeRun : ChangingRun
         whole = new Datum[shape.Target.Width + (shape.Rows.Returning.Length > 0 ? shape.Rows.Source.Width : 0)];
         seen = new FoundKeys(shape.Rows.MayRepeat);
         batch = FoundRows.Of(shape.Target.SpaceId, context);
+        updates = batch is not null && shape.BatchesKeys && !context.CallsRoutines ? new(batch.Table, shape.Target, context) : null;
     }
+
+    public override bool HasPending => updates is { IsEmpty: false };
 
     public override Task? Take(RowSource source)
     {
@@ -51,34 +59,14 @@ internal sealed class ChangeRun : ChangingRun
 
         if (batch is null)
         {
-            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
+            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest, null));
         }
 
         batch.Add(KeptRows.Take(source), key.Written);
         return batch.IsFull ? Complete() : null;
     }
 
-    public override Task? Complete()
-    {
-        if (batch is null)
-        {
-            return null;
-        }
-
-        Task? wait = batch.Lock(isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate, isDelete, out var latest);
-        ComingRows coming = ComingRows.Show(batch.Rows, shape.Rows.Window, Context);
-        for (int i = 0; i < batch.Rows.Count && wait is null; i++)
-        {
-            Context.CheckCancelled();
-            coming.Next = i + 1;
-            key.Output.Clear();
-            key.WriteRaw(batch.Keys[i].Span);
-            wait = isDelete ? Delete(batch.Rows[i], latest[i].Span) : Update(batch.Rows[i], latest[i].Span);
-        }
-
-        batch.Clear();
-        return wait;
-    }
+    public override Task? Complete() => batch is null ? null : InOrder(this, run => run.Change(run.batch!), run => run.updates!.Send());
 
     public override Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest)
     {
@@ -90,10 +78,28 @@ internal sealed class ChangeRun : ChangingRun
 
         shape.WholeRow?.Decode(latest, whole);
         shape.Target.Guard(CheckKind.TakenRow, whole, Context);
-        return isDelete ? Delete(row, latest) : Update(row, latest);
+        return isDelete ? Delete(row, latest) : Update(row, latest, null);
     }
 
-    private Task? Update(Datum[] row, ReadOnlySpan<byte> latest)
+    private Task? Change(FoundRows found)
+    {
+        Task? wait = found.Lock(isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate, isDelete, out var latest);
+        ComingRows coming = ComingRows.Show(found.Rows, shape.Rows.Window, Context);
+        for (int i = 0; i < found.Rows.Count && wait is null; i++)
+        {
+            Context.CheckCancelled();
+            coming.Next = i + 1;
+            key.Output.Clear();
+            key.WriteRaw(found.Keys[i].Span);
+            wait = isDelete ? Delete(found.Rows[i], latest[i].Span) : Update(found.Rows[i], latest[i].Span, updates);
+        }
+
+        found.Clear();
+        return wait ?? (HasPending ? updates!.Send() : null);
+    }
+
+    /// <param name="later">Takes the write; null to write at once.</param>
+    private Task? Update(Datum[] row, ReadOnlySpan<byte> latest, PendingUpdates? later)
     {
         if (shape.Target.Triggers is not null || shape.Mover is not null)
         {
@@ -108,20 +114,15 @@ internal sealed class ChangeRun : ChangingRun
 
         shape.Target.CompleteChanged(whole, latest, shape.Rows.Assignments, values, Context);
         shape.Target.WriteChanged(latest, shape.Rows.Assignments, values, tuple, Context);
-        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
-        if (result.Outcome == WriteOutcome.Duplicate)
+        if (later is not null)
         {
-            throw DuplicateOf(result.Index);
+            return later.Add(key.Written, tuple.Written) ?? Done(row);
         }
 
-        return Unless(result, shape.Target, whole) ?? Done(row);
-    }
-
-    private DbException DuplicateOf(IndexDef? index)
-    {
-        var decoded = new Datum[shape.Target.Width];
-        shape.Target.Decoder.Decode(tuple.Written, decoded);
-        return shape.Target.UniqueViolation(index, decoded, Context);
+        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
+        return result.Outcome == WriteOutcome.Duplicate
+            ? throw shape.Target.UniqueViolation(result.Index, tuple.Written, Context)
+            : Unless(result, shape.Target, whole) ?? Done(row);
     }
 
     private Task? Delete(Datum[] row, ReadOnlySpan<byte> latest)
@@ -243,12 +244,9 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         TupleWriter tuple = Context.TupleWriter;
         shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
         WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
-        if (result.Outcome == WriteOutcome.Duplicate)
-        {
-            shape.Target.Decoder.Decode(tuple.Written, row);
-        }
-
-        Task? wait = Unless(result, shape.Target, row);
+        Task? wait = result.Outcome == WriteOutcome.Duplicate
+            ? throw shape.Target.UniqueViolation(result.Index, tuple.Written, Context)
+            : Unless(result, shape.Target, row);
         if (wait is null)
         {
             AffectedRows++;

@@ -11,7 +11,7 @@ internal sealed class FoundRows(SpreadTable table, ExecutionContext context)
 
     private int most = FirstRows;
 
-    public uint SpaceId => table.SpaceId;
+    public SpreadTable Table => table;
 
     /// <summary>As the statement's source has given them.</summary>
     public List<Datum[]> Rows { get; } = [];

@@ -44,29 +44,10 @@ internal abstract class InsertingRun : WriteRun
     /// <summary>Place of the row that an error was about, counted over all calls of <see cref="Add"/>.</summary>
     public abstract int FailedAt { get; }
 
-    /// <summary>True while rows wait to be sent to other replicasets.</summary>
-    public abstract bool HasPending { get; }
-
     public sealed override Task? Run() => Add() ?? Complete();
 
     /// <summary>Takes in all rows of the source; some may be left for <see cref="Complete"/>.</summary>
-    public Task? Add()
-    {
-        try
-        {
-            return source is null ? Insert([]) : AddAll(source);
-        }
-        catch (DbException) when (HasPending)
-        {
-            // The rows before this one come first: with an error of their own, or a lock to wait for.
-            if (Complete() is { } wait)
-            {
-                return wait;
-            }
-
-            throw;
-        }
-    }
+    public Task? Add() => InOrder(this, run => run.source is null ? run.Insert([]) : run.AddAll(run.source), run => run.Complete());
 
     /// <summary>Inserts one row of the source.</summary>
     public abstract Task? Insert(Datum[] from);

@@ -74,12 +74,12 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
             bool waits = shape.Waiting == RowLockWait.Wait;
             if (waits && shape.Targets.Length == 1 && Context.Spread is not null)
             {
-                if (batch?.SpaceId != space && LockBatch() is { } earlier)
+                if (batch?.Table.SpaceId != space && LockBatch() is { } earlier)
                 {
                     return earlier;
                 }
 
-                if ((batch = batch?.SpaceId == space ? batch : FoundRows.Of(space, Context)) is not null)
+                if ((batch = batch?.Table.SpaceId == space ? batch : FoundRows.Of(space, Context)) is not null)
                 {
                     batch.Add(row, key);
                     return batch.IsFull ? LockBatch() : null;

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 
@@ -24,10 +23,12 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
     private readonly MergeBatch? batch = !context.CallsRoutines && shape.BatchedSpace is { } space
         && context.Spread?.Find(space) is { } table ? new MergeBatch(table, context) : null;
 
+    public override bool HasPending => batch is { IsEmpty: false };
+
     public override Task? Run()
     {
         WriteRun?[] actions = BeginActions();
-        if ((TakeAll(actions) ?? batch?.Apply()) is { } blocked)
+        if ((InOrder(this, run => run.TakeAll(actions), run => run.batch!.Apply()) ?? batch?.Apply()) is { } blocked)
         {
             return blocked;
         }
@@ -59,28 +60,15 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
 
     private Task? TakeAll(WriteRun?[] actions)
     {
-        try
+        using RowSource source = shape.Source.Open(Context);
+        Task? wait = null;
+        while (wait is null && source.MoveNext())
         {
-            using RowSource source = shape.Source.Open(Context);
-            Task? wait = null;
-            while (wait is null && source.MoveNext())
-            {
-                Context.CheckCancelled();
-                wait = Take(source, actions);
-            }
-
-            return wait;
+            Context.CheckCancelled();
+            wait = Take(source, actions);
         }
-        catch (DbException error) when (batch is { IsEmpty: false } && DataErrors.Include(error))
-        {
-            // The earlier rows come first, with an error of their own or a lock to wait for.
-            if (batch.Apply() is { } wait)
-            {
-                return wait;
-            }
 
-            throw;
-        }
+        return wait;
     }
 
     private Task? Take(RowSource source, WriteRun?[] actions)

@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
@@ -52,9 +51,7 @@ internal sealed class PendingInserts(SpreadTable table, WriteTarget target, Exec
                 return result.Wait ?? Task.CompletedTask;
             case WriteOutcome.Duplicate:
                 rows.Clear();
-                var row = new Datum[target.Width];
-                target.Decoder.Decode(refused.Span, row);
-                throw target.UniqueViolation(result.Index, row, context);
+                throw target.UniqueViolation(result.Index, refused.Span, context);
             default:
                 throw WriteTarget.SerializationFailure();
         }

@@ -39,7 +39,7 @@ internal sealed class PendingUpserts(
         return keepsKeys ? new UpsertRule(rows.Arbiter?.Storage.Id, locks) : null;
 
         // A column of the arbiter has the proposed row's value already.
-        bool KeepsKeys(AssignmentShape one) => !table.Indexes.Any(index => index.IsUnique && Has(index, one.Ordinal))
+        bool KeepsKeys(AssignmentShape one) => !table.IsInUniqueKey(one.Ordinal)
             || (one.Value is SlotEvaluator proposed && proposed.Slot == shape.Target.Width + one.Ordinal
                 && rows.Arbiter is { } arbiter && Has(arbiter, one.Ordinal)
                 && table.Indexes.All(index => !index.IsUnique || index.Storage.Id == arbiter.Storage.Id || !Has(index, one.Ordinal)));

@@ -23,6 +23,9 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
     /// <summary>Columns of <see cref="Returned"/>.</summary>
     public int ReturnWidth { get; } = returnWidth;
 
+    /// <summary>True while rows wait to be sent to other replicasets.</summary>
+    public virtual bool HasPending => false;
+
     /// <summary>Runs the writes. Null when done; else what to wait for before the statement is run again.</summary>
     public abstract Task? Run();
 
@@ -68,6 +71,26 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
                 throw target!.UniqueViolation(result.Index, row!, context);
             default:
                 throw WriteTarget.SerializationFailure();
+        }
+    }
+
+    /// <summary>Does work that may leave rows pending. If it fails, these come first, with an error or a wait of their own.</summary>
+    /// <param name="send">Writes the pending rows.</param>
+    protected static Task? InOrder<TRun>(TRun run, Func<TRun, Task?> work, Func<TRun, Task?> send)
+        where TRun : WriteRun
+    {
+        try
+        {
+            return work(run);
+        }
+        catch (DbException) when (run.HasPending)
+        {
+            if (send(run) is { } wait)
+            {
+                return wait;
+            }
+
+            throw;
         }
     }
 

@@ -345,6 +345,14 @@ internal sealed class WriteTarget
         SchemaName = Table.Schema, TableName = Table.Name, ColumnName = Table.Columns[ordinal].Name,
     };
 
+    /// <summary>23505 for a tuple that was to be written.</summary>
+    public DbException UniqueViolation(IndexDef? storageIndex, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        var row = new Datum[Width];
+        Decoder.Decode(tuple, row);
+        return UniqueViolation(storageIndex, row, context);
+    }
+
     /// <summary>23505 for a row that was to be written.</summary>
     public DbException UniqueViolation(IndexDef? storageIndex, Datum[] row, ExecutionContext context)
     {

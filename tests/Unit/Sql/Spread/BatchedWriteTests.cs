@@ -45,11 +45,26 @@ public sealed class BatchedWriteTests
     {
         await using SpreadTwins twins = await OpenAsync();
 
-        // Writes are queued while a call is under way.
-        twins.Places.Silence = call => call == "write" ? Task.Delay(1) : Task.CompletedTask;
-
-        Assert.InRange(await twins.CountCallsAsync(sql), 1, 300);
+        // Queued writes cost no round trip, and their number depends on timing.
+        Assert.InRange(await twins.CountCallsAsync(sql) - twins.Places.Calls.GetValueOrDefault("writes"), 1, 100);
         await twins.RunAsync(Contents);
+    }
+
+    [Fact]
+    public async Task Writes_behind_an_unanswered_one_share_a_request()
+    {
+        await using SpreadPlaces places = await OpenPlacesAsync();
+        await using SqlClient client = new(places.Bench.Session()), watcher = new(places.Bench.Session());
+        var arrives = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        places.Silence = call => call == "writes" ? arrives.Task : Task.CompletedTask;
+        places.Calls.Clear();
+
+        Task update = Task.Run(() => client.RunAsync("update s set v = 0 where id <= 60 returning nextval('ids')"));
+        await Peers.Poll.UntilAsync(async () => await watcher.RunAsync("select last_value from ids") == "(5059)", "all rows are queued");
+        arrives.SetResult();
+        await update;
+
+        Assert.InRange(places.Calls["writes"], 2, 4);
     }
 
     [Theory]

@@ -16,13 +16,12 @@ public sealed class BulkDeleteTests
         await using var client = new SqlClient(places.Bench.Session());
         await client.RunAsync($"{SetUp}; insert into t select g, g, g from generate_series(1, 3000) g");
         await places.SpreadAsync();
+        places.Calls.Clear();
 
-        // Writes are queued while a call is under way.
-        places.Silence = _ => Task.Delay(1);
-        int before = places.Calls.Values.Sum();
         await client.RunAsync("delete from t");
 
-        Assert.InRange(places.Calls.Values.Sum() - before, 1, 500);
+        // Queued writes cost no round trip, and their number depends on timing.
+        Assert.InRange(places.Calls.Values.Sum() - places.Calls["writes"], 1, 100);
         Assert.Equal("(0)", await client.RunAsync("select count(*) from t"));
     }
 

@@ -194,6 +194,20 @@ internal sealed class HomeShards(Database database) : IShards
             return null;
         }
 
+        public WriteResult UpdateAll(
+            SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done)
+        {
+            for (done = 0; done < rows.Count; done++)
+            {
+                if (Update(table, rows[done].Key.Span, rows[done].Tuple.Span) is { Outcome: not WriteOutcome.Done } result)
+                {
+                    return result;
+                }
+            }
+
+            return default;
+        }
+
         public Task<IAdoptedPart> AdoptAsync(
             string owner, Guid block, int statements, IReadOnlyList<int> savepoints, CancellationToken cancel) =>
             throw new NotSupportedException();

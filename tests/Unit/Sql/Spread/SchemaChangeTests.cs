@@ -271,11 +271,10 @@ public sealed class SchemaChangeTests
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         twins.Places.Calls.Clear();
 
-        // the statement finds more rows while its first write is on its way
-        twins.Places.Silence = call => call == "write" ? Task.Delay(20) : Task.CompletedTask;
         await twins.RunAsync(change);
 
-        Assert.InRange(twins.Places.Calls["write"], 1, 200);
+        Assert.Contains("writes", twins.Places.Calls.Keys);
+        Assert.DoesNotContain("write", twins.Places.Calls.Keys);
         Assert.Equal($"({rows})", await twins.RunAsync("select count(*) from t"));
         await twins.CompareAsync();
     }
