@@ -14,6 +14,6 @@ internal sealed class ExpressionPlan(CachedPlan plan)
     public SqlType? ValueType { get; } =
         plan is { Plan.Program.Value: not null, Bound.Accesses.Count: 0, Reader: null, Columns: [var only] } ? only.Type : null;
 
-    /// <summary>False for an expression that depends on nothing but the variables.</summary>
+    /// <summary>False for an expression that can be evaluated without suspending the calling statement.</summary>
     public bool NeedsSession { get; } = SessionNeeds.OfPlan(plan.Plan.Root);
 }

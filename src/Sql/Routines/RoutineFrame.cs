@@ -109,7 +109,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         PlannedStatement planned = Prepare(sql);
         ExpressionPlan? known = kept.Expressions[sql.Number];
         if (known?.ValueType is null || known.Plan != planned.Plan || !ReferenceEquals(known.Plan.Catalog, Catalog)
-            || known.Plan.Settings.Rules != Session.Evaluation.Types.Rules)
+            || known.Plan.Settings.Rules != calls.Session.Evaluation.Types.Rules)
         {
             CachedPlan plan = Session.PlanOf(planned);
             return known?.Plan == plan ? known : kept.Expressions[sql.Number] = new ExpressionPlan(plan);
@@ -196,7 +196,18 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         }
 
         bool fits = value.IsNull || (from == to.Type && to.Modifier < 0 && (!Sql.Types.NarrowIntegers.IsNarrow(from) || Sql.Types.NarrowIntegers.Fits(value, from)));
-        return fits && !to.HasDomain ? value : Compute(Session.PlanOf(calls.Conversion(value.IsNull ? to.Type : from, to)), [value]);
+        if (fits && !to.HasDomain)
+        {
+            return value;
+        }
+
+        CachedPlan conversion = calls.Session.PlanOf(calls.Conversion(value.IsNull ? to.Type : from, to));
+        if (isDeferred && SessionNeeds.OfPlan(conversion.Plan.Root))
+        {
+            Enter();
+        }
+
+        return Compute(conversion, [value]);
     }
 
     /// <summary>Adds a row to the set that the function returns.</summary>

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
 
@@ -12,7 +13,13 @@ internal static class SessionNeeds
         or BoundCast { Cast.Volatility: not Volatility.Immutable }
         or BoundCast { Type: { Definition: not null } or { Element.Definition: not null } };
 
-    /// <summary>False only for a query without FROM whose one expression does not use the session.</summary>
-    public static bool OfPlan(PlanNode root) =>
-        root is not ProjectNode { Input: OneRowNode, Outputs: [var only] } || ExpressionRewriter.Any(only.Expression, OfNode);
+    /// <summary>
+    /// False only for a query without FROM whose one expression uses no more of the session than its clock, time zone and random numbers.
+    /// </summary>
+    public static bool OfPlan(PlanNode root) => root is not ProjectNode { Input: OneRowNode, Outputs: [var only] }
+        || ExpressionRewriter.Any(only.Expression, node => OfNode(node) && !GivesTimeOrUuid(node));
+
+    private static bool GivesTimeOrUuid(BoundExpression node) =>
+        node is BoundCall { Function.Definition: { Stored: null, StoredCall: null } } or BoundCast { Operand.Type.Definition: null }
+        && node.Type is { Definition: null, Kind: DatumKind.Date or DatumKind.Time or DatumKind.Timestamp or DatumKind.Uuid };
 }
