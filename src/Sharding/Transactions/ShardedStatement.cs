@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql;
 
 namespace Picodata.Sharding;
 
@@ -29,6 +30,9 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     /// <summary>What owners compute for it. They stop when it ends.</summary>
     public List<PlaceCursor> Fragments { get; } = [];
 
+    /// <inheritdoc cref="IShardedTransaction.Unsent"/>
+    public List<IUnsentRows> Unsent { get; } = [];
+
     /// <summary>Writes that were sent and not waited for.</summary>
     public List<Task<BranchAnswer>> Unheard { get; } = [];
 
@@ -38,7 +42,10 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     /// <summary>The last batch of rows that it has locked with their unique keys.</summary>
     public LockedRows? ToDelete { get; set; }
 
-    /// <summary>The error of a batch of new rows. Nobody knows which of these are in, so no later batch can be judged.</summary>
+    /// <summary>The last batch of updates has stopped at a row that has left its place, and is not at the new one yet.</summary>
+    public bool HasHalfMovedRow { get; set; }
+
+    /// <summary>The error of a batch of rows. Nobody knows which of these are in, so no later batch can be judged.</summary>
     public DbException? FailedBatch { get; set; }
 
     /// <summary>The places that know that it is suspended.</summary>

@@ -132,6 +132,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
     public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, out bool[] exist) =>
         locks.ShareKeys(table, keys, out exist);
 
+    public List<IUnsentRows> Unsent => places.Statement.Unsent;
+
     public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple) => writes.Insert(table, tuple);
 
     public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done) =>
@@ -144,8 +146,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
         writes.Update(table, oldPrimaryKey, newTuple);
 
     public WriteResult UpdateAll(
-        SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done) =>
-        writes.UpdateAll(table, rows, out done);
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done) =>
+        writes.UpdateAll(table, keys, tuples, out done);
 
     public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey, bool isMove = false) =>
         writes.Remove(table, isMove ? BranchWrite.MoveOut : BranchWrite.Delete, primaryKey);

@@ -30,26 +30,9 @@ internal sealed class SpreadWrites(
 
     public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
     {
-#if PLANTED_BUGS
-        Statement.FailedBatch = PlantedBugs.RepeatsFailedBatch ? null : Statement.FailedBatch;
-#endif
-        if (Statement.FailedBatch is { } failed)
-        {
-            throw failed;
-        }
-
-        try
-        {
-            var batch = new InsertBatch(local, table.SpaceId, tuples);
-            WriteResult result = batch.Run(places.Locks, router.ForBatch(table, isTuple: true, default), Statement.Cancel);
-            done = batch.Done;
-            return result;
-        }
-        catch (DbException error)
-        {
-            Statement.FailedBatch = error;
-            throw;
-        }
+        var batch = new InsertBatch(local, table.SpaceId, tuples);
+        return InBatch(
+            () => (batch.Run(places.Locks, router.ForBatch(table, isTuple: true, default), Statement.Cancel), batch.Done), out done);
     }
 
     public Task? UpsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, UpsertRule rule, out UpsertOutcome[] outcomes)
@@ -87,32 +70,8 @@ internal sealed class SpreadWrites(
     }
 
     public WriteResult UpdateAll(
-        SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done)
-    {
-        List<ReadOnlyMemory<byte>> steps = [];
-        List<int> rowOfStep = [];
-        WriteResult routed = default;
-        for (done = 0; done < rows.Count; done++)
-        {
-            ReadOnlySpan<byte> key = rows[done].Key.Span, tuple = rows[done].Tuple.Span;
-            string? to = null;
-            routed = router.OwnerOf(table, key, isTuple: false, out string? from);
-            routed = from is null ? routed : router.OwnerOf(table, tuple, isTuple: true, out to);
-            if (to is null)
-            {
-                break;
-            }
-
-            steps.AddRange(from == to ? [UpdateBatch.Step(key, tuple)] : [UpdateBatch.Step(key, []), UpdateBatch.Step([], tuple)]);
-            rowOfStep.AddRange(from == to ? [done] : [done, done]);
-        }
-
-        // The locked versions no longer show which keys the rows have.
-        Statement.ToUpdate = null;
-        WriteResult result = DoSteps(table, steps.ToArray(), out int doneSteps);
-        done = doneSteps < steps.Count ? rowOfStep[doneSteps] : done;
-        return doneSteps < steps.Count ? result : routed;
-    }
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done) =>
+        InBatch(() => (UpdateRows(table, keys, tuples, out int rows), rows), out done);
 
     /// <param name="write">Tells those who wait for the row whether it was deleted or has gone to another place.</param>
     public WriteResult Remove(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> primaryKey)
@@ -146,12 +105,65 @@ internal sealed class SpreadWrites(
         return key.SequenceEqual(own.WrittenSpan);
     }
 
+    /// <summary>Runs a batch of writes, unless one has failed in this statement.</summary>
+    private WriteResult InBatch(Func<(WriteResult, int Done)> run, out int done)
+    {
+#if PLANTED_BUGS
+        Statement.FailedBatch = PlantedBugs.RepeatsFailedBatch ? null : Statement.FailedBatch;
+#endif
+        if (Statement.FailedBatch is { } failed)
+        {
+            throw failed;
+        }
+
+        try
+        {
+            (WriteResult result, done) = run();
+            return result;
+        }
+        catch (DbException error)
+        {
+            Statement.FailedBatch = error;
+            throw;
+        }
+    }
+
+    private WriteResult UpdateRows(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
+    {
+        List<ReadOnlyMemory<byte>> steps = [];
+        List<int> rowOfStep = [];
+        WriteResult routed = default;
+        for (done = 0; done < keys.Count; done++)
+        {
+            ReadOnlySpan<byte> key = keys[done].Span, tuple = tuples[done].Span;
+            string? to = null;
+            routed = router.OwnerOf(table, key, isTuple: false, out string? from);
+            routed = from is null ? routed : router.OwnerOf(table, tuple, isTuple: true, out to);
+            if (to is null)
+            {
+                break;
+            }
+
+            steps.AddRange(from == to ? [UpdateBatch.Step(key, tuple)] : [UpdateBatch.Step(key, []), UpdateBatch.Step([], tuple)]);
+            rowOfStep.AddRange(from == to ? [done] : [done, done]);
+        }
+
+        // The locked versions no longer show which keys the rows have.
+        Statement.ToUpdate = null;
+        int next = Statement.HasHalfMovedRow ? 1 : 0;
+        WriteResult result = DoSteps(table, steps.ToArray(), ref next);
+        Statement.HasHalfMovedRow = next > 0 && next < steps.Count && rowOfStep[next] == rowOfStep[next - 1];
+        done = next < steps.Count ? rowOfStep[next] : done;
+        return next < steps.Count ? result : routed;
+    }
+
     /// <summary>Returns the result of the first step that is not done.</summary>
-    private WriteResult DoSteps(SpreadTable table, ArraySegment<ReadOnlyMemory<byte>> steps, out int done)
+    private WriteResult DoSteps(SpreadTable table, ArraySegment<ReadOnlyMemory<byte>> steps, ref int done)
     {
         RowRouter route = UpdateBatch.RouterOf(
             router.ForBatch(table, isTuple: false, default), router.ForBatch(table, isTuple: true, default));
-        for (done = 0; done < steps.Count; done++)
+        for (; done < steps.Count; done++)
         {
             var batch = new UpdateBatch(local, table.SpaceId, steps[done..]);
             WriteResult result = batch.Run(places.Locks, route, Statement.Cancel);

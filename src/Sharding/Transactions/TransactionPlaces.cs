@@ -91,6 +91,7 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
         Statement.IsRunning = false;
         Statement.Fragments.ForEach(fragment => fragment.Stop());
         Statement.Fragments.Clear();
+        Statement.Unsent.Clear();
         foreach (Place place in places.Values)
         {
             if (place.Statement == Statement.Number)

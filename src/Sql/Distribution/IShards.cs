@@ -181,6 +181,9 @@ public interface IShardedTransaction : IDisposable
     /// <inheritdoc cref="Transaction.TryGetLatest(uint, uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/>
     bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple);
 
+    /// <summary>Those who keep rows for a batch in the running statement. Its end empties the list.</summary>
+    List<IUnsentRows> Unsent { get; }
+
     /// <inheritdoc cref="Transaction.Insert"/>
     WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple);
 
@@ -202,12 +205,9 @@ public interface IShardedTransaction : IDisposable
     /// <summary>As <see cref="Transaction.Update"/>; the row goes to another replicaset when its distribution key says so.</summary>
     WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple);
 
-    /// <summary>
-    /// As <see cref="Update"/> for locked rows, in their order, with one request to each place. After an error, or any result but Done,
-    /// the statement must be taken back.
-    /// </summary>
-    /// <param name="done">The number of rows before the one that the result is about.</param>
-    WriteResult UpdateAll(SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done);
+    /// <summary>Does <see cref="Update"/> for locked rows, by the rules of <see cref="InsertAll"/>.</summary>
+    WriteResult UpdateAll(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done);
 
     /// <inheritdoc cref="Transaction.Delete"/>
     /// <param name="isMove">Those who wait for the row are not told that it was deleted.</param>

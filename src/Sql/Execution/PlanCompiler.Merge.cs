@@ -30,6 +30,9 @@ internal sealed partial class PlanCompiler
             MergeAction.Insert => Insert(node, new InsertedRows(null, [.. assignments.Select(assignment => assignment.Value)])),
             _ => Change(node, new ChangedRowsShape(source, locator, clause.Action == MergeAction.Delete, assignments)),
         };
-        return new MergeClauseShape(clause.IsMatched, condition, clause.Action, context => begin?.Invoke(context));
+        return new MergeClauseShape(clause.IsMatched, condition, clause.Action, context => begin?.Invoke(context))
+        {
+            FreesKeys = clause.Action == MergeAction.Delete || Array.Exists(assignments, one => node.Table.IsInUniqueKey(one.Ordinal)),
+        };
     }
 }

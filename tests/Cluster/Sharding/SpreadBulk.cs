@@ -114,7 +114,7 @@ internal sealed class SpreadBulk(SpreadBank bank)
         ReadOnlyMemory<byte>[] keys = [.. from.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))];
         WriteResult result = sharded.LockAllFound(Table, keys, RowLockMode.NoKeyUpdate, out _, deletes: false);
         return result.Outcome != WriteOutcome.Done ? result
-            : sharded.UpdateAll(Table, [.. keys.Zip(to, (key, id) => (key, (ReadOnlyMemory<byte>)TestTables.Tuple(id, 1)))], out _);
+            : sharded.UpdateAll(Table, keys, [.. to.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id, 1))], out _);
     }
 
     private static WriteResult Change(IShardedTransaction sharded, long[] ids, bool deletes)

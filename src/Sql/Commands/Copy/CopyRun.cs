@@ -106,10 +106,16 @@ internal sealed class CopyRun(IStatementRunner runner, ICommandTransaction trans
                 lines.Add(input.LineNumber);
             }
 
+            long? skipped = Triggers?.Skipped;
             while (Add(bulk!) is { } wait)
             {
                 // The wait happens inside of the statement, so the earlier rows of the batch stay.
                 await runner.WaitLockAsync(wait);
+            }
+
+            if (Triggers?.Skipped != skipped && lines.Count > 0)
+            {
+                lines.RemoveAt(lines.Count - 1);
             }
 
             count++;

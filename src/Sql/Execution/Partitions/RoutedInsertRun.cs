@@ -77,14 +77,19 @@ internal sealed class RoutedInsertRun : InsertingRun
         if (leaf.Run.AffectedRows > before)
         {
             leaf.Places?.Add(taken);
+            taken++;
         }
 
-        (waiting, taken) = wait is null ? (null, taken + 1) : (leaf, taken);
+        waiting = wait is null ? null : leaf;
         return wait;
     }
 
-    public override Task? Complete() =>
-        leaves.Values.Select(leaf => Watched(leaf, static (run, _) => run.Complete())).FirstOrDefault(wait => wait is not null);
+    public override Task? Complete()
+    {
+        // An error that came after the pending rows was not theirs. Their own is thrown again here.
+        failedAt = null;
+        return leaves.Values.Select(leaf => Watched(leaf, static (run, _) => run.Complete())).FirstOrDefault(wait => wait is not null);
+    }
 
     private Leaf Route(Datum[] from)
     {

@@ -12,9 +12,8 @@ internal sealed record ChangeShape(WriteTarget Target, ChangedRowsShape Rows, Ro
     /// <summary>Null unless checks or returning need the table's row decoded.</summary>
     public RowDecoder? WholeRow { get; } = (Rows.IsDelete ? Target.HasGuards : Target.HasChecks) || Rows.Returning.Length > 0 ? Target.Decoder : null;
 
-    /// <summary>True for an UPDATE of a unique key that does nothing else between two rows.</summary>
-    public bool BatchesKeys { get; } = Target is { Triggers: null, Exclusions: null } && Mover is null
-        && Rows.Assignments.Any(one => Target.Table.IsInUniqueKey(one.Ordinal));
+    /// <summary>True for an UPDATE of a unique key whose rows stay in their space.</summary>
+    public bool BatchesKeys { get; } = Mover is null && Rows.Assignments.Any(one => Target.Table.IsInUniqueKey(one.Ordinal));
 }
 
 /// <summary>
@@ -33,7 +32,9 @@ internal sealed class ChangeRun : ChangingRun
 
     /// <summary>For a spread table, many rows are changed at a time: each question to another place takes its time.</summary>
     private readonly FoundRows? batch;
-    private readonly PendingUpdates? updates;
+
+    /// <summary>MERGE has none, because its actions must keep their order.</summary>
+    private PendingRows? updates;
 
     public ChangeRun(ChangeShape shape, ExecutionContext context)
         : base(shape.Rows, shape.Target.Triggers, context)
@@ -44,7 +45,6 @@ internal sealed class ChangeRun : ChangingRun
         whole = new Datum[shape.Target.Width + (shape.Rows.Returning.Length > 0 ? shape.Rows.Source.Width : 0)];
         seen = new FoundKeys(shape.Rows.MayRepeat);
         batch = FoundRows.Of(shape.Target.SpaceId, context);
-        updates = batch is not null && shape.BatchesKeys && !context.CallsRoutines ? new(batch.Table, shape.Target, context) : null;
     }
 
     public override bool HasPending => updates is { IsEmpty: false };
@@ -59,14 +59,15 @@ internal sealed class ChangeRun : ChangingRun
 
         if (batch is null)
         {
-            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest, null));
+            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
         }
 
         batch.Add(KeptRows.Take(source), key.Written);
         return batch.IsFull ? Complete() : null;
     }
 
-    public override Task? Complete() => batch is null ? null : InOrder(this, run => run.Change(run.batch!), run => run.updates!.Send());
+    public override Task? Complete() =>
+        batch is null ? null : InOrder(this, run => run.Change(run.batch!), (run, _) => run.updates!.Send());
 
     public override Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest)
     {
@@ -78,11 +79,19 @@ internal sealed class ChangeRun : ChangingRun
 
         shape.WholeRow?.Decode(latest, whole);
         shape.Target.Guard(CheckKind.TakenRow, whole, Context);
-        return isDelete ? Delete(row, latest) : Update(row, latest, null);
+        return isDelete ? Delete(row, latest) : Update(row, latest);
     }
+
+    protected override Task? WriteUpdate(WriteTarget target, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> changed) =>
+        updates is null ? base.WriteUpdate(target, oldPrimaryKey, changed) : updates.Add(changed, oldPrimaryKey);
 
     private Task? Change(FoundRows found)
     {
+        if (shape.BatchesKeys && updates is null)
+        {
+            Context.Spread!.Transaction.Unsent.Add(updates = new PendingRows(found.Table, shape.Target, Context));
+        }
+
         Task? wait = found.Lock(isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate, isDelete, out var latest);
         ComingRows coming = ComingRows.Show(found.Rows, shape.Rows.Window, Context);
         for (int i = 0; i < found.Rows.Count && wait is null; i++)
@@ -91,15 +100,14 @@ internal sealed class ChangeRun : ChangingRun
             coming.Next = i + 1;
             key.Output.Clear();
             key.WriteRaw(found.Keys[i].Span);
-            wait = isDelete ? Delete(found.Rows[i], latest[i].Span) : Update(found.Rows[i], latest[i].Span, updates);
+            wait = isDelete ? Delete(found.Rows[i], latest[i].Span) : Update(found.Rows[i], latest[i].Span);
         }
 
         found.Clear();
-        return wait ?? (HasPending ? updates!.Send() : null);
+        return wait ?? updates?.Send();
     }
 
-    /// <param name="later">Takes the write; null to write at once.</param>
-    private Task? Update(Datum[] row, ReadOnlySpan<byte> latest, PendingUpdates? later)
+    private Task? Update(Datum[] row, ReadOnlySpan<byte> latest)
     {
         if (shape.Target.Triggers is not null || shape.Mover is not null)
         {
@@ -114,15 +122,7 @@ internal sealed class ChangeRun : ChangingRun
 
         shape.Target.CompleteChanged(whole, latest, shape.Rows.Assignments, values, Context);
         shape.Target.WriteChanged(latest, shape.Rows.Assignments, values, tuple, Context);
-        if (later is not null)
-        {
-            return later.Add(key.Written, tuple.Written) ?? Done(row);
-        }
-
-        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
-        return result.Outcome == WriteOutcome.Duplicate
-            ? throw shape.Target.UniqueViolation(result.Index, tuple.Written, Context)
-            : Unless(result, shape.Target, whole) ?? Done(row);
+        return WriteUpdate(shape.Target, key.Written, tuple.Written) ?? Done(row);
     }
 
     private Task? Delete(Datum[] row, ReadOnlySpan<byte> latest)
@@ -243,10 +243,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         shape.Target.CompleteChanged(row, latest, assignments, values, Context);
         TupleWriter tuple = Context.TupleWriter;
         shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
-        WriteResult result = shape.Target.Update(key.Written, tuple.Written, Context);
-        Task? wait = result.Outcome == WriteOutcome.Duplicate
-            ? throw shape.Target.UniqueViolation(result.Index, tuple.Written, Context)
-            : Unless(result, shape.Target, row);
+        Task? wait = WriteUpdate(shape.Target, key.Written, tuple.Written);
         if (wait is null)
         {
             AffectedRows++;

@@ -15,7 +15,7 @@ internal sealed class InsertRun : InsertingRun
     private readonly Datum[] row;
     private readonly TupleWriter tuple = new();
     private readonly TupleWriter key = new();
-    private readonly PendingInserts? pending;
+    private readonly PendingRows? pending;
     private readonly PendingUpserts? upserts;
     private FoundKeys? touched;
 
@@ -27,16 +27,24 @@ internal sealed class InsertRun : InsertingRun
     {
         this.shape = shape;
         row = new Datum[shape.Target.Width];
-        if (context.Spread?.Find(shape.Target.SpaceId) is { } table && !context.CallsRoutines)
+        if (context.Spread?.Find(shape.Target.SpaceId) is not { } table)
         {
-            pending = shape.Rows.Action == ConflictAction.Fail ? new PendingInserts(table, shape.Target, context) : null;
-            upserts = PendingUpserts.RuleOf(shape, context) is { } rule ? new PendingUpserts(table, rule, context, Finish) : null;
+            return;
+        }
+
+        if (shape.Rows.Action == ConflictAction.Fail)
+        {
+            context.Spread.Transaction.Unsent.Add(pending = new PendingRows(table, shape.Target, context));
+        }
+        else if (!context.CallsRoutines && PendingUpserts.RuleOf(shape, context) is { } rule)
+        {
+            upserts = new PendingUpserts(table, rule, context, Finish);
         }
     }
 
     public override int FailedAt => pending?.FailedAt ?? (int)AffectedRows;
 
-    public override bool HasPending => pending is { Count: > 0 } || upserts is { Count: > 0 };
+    public override bool HasPending => pending is { IsEmpty: false } || upserts is { Count: > 0 };
 
     public override Task? Complete() => pending?.Send() ?? upserts?.Send();
 

@@ -30,6 +30,9 @@ internal abstract class InsertingRun : WriteRun
 {
     private readonly CompiledNode? source;
 
+    /// <summary>A row's error, while earlier rows wait for a lock. COPY gives that row again, and it must not be inserted twice.</summary>
+    private DbException? failure;
+
     /// <summary>Fires the triggers that come before the statement.</summary>
     protected InsertingRun(InsertedRows rows, TableDef table, TableTriggers? triggers, ExecutionContext context)
         : base(context, rows.Returning, rows.Returning.Length)
@@ -41,19 +44,27 @@ internal abstract class InsertingRun : WriteRun
         }
     }
 
-    /// <summary>Place of the row that an error was about, counted over all calls of <see cref="Add"/>.</summary>
+    /// <summary>Place of the row that an error was about, over all calls of <see cref="Add"/>. Skipped rows do not count.</summary>
     public abstract int FailedAt { get; }
 
     public sealed override Task? Run() => Add() ?? Complete();
 
     /// <summary>Takes in all rows of the source; some may be left for <see cref="Complete"/>.</summary>
-    public Task? Add() => InOrder(this, run => run.source is null ? run.Insert([]) : run.AddAll(run.source), run => run.Complete());
+    public Task? Add() => failure is not null
+        ? Fail(failure) ?? throw failure
+        : InOrder(this, run => run.source is null ? run.Insert([]) : run.AddAll(run.source), (run, error) => run.Fail(error));
 
     /// <summary>Inserts one row of the source.</summary>
     public abstract Task? Insert(Datum[] from);
 
     /// <summary>Everything that was taken in is written when this gives null.</summary>
     public abstract Task? Complete();
+
+    private Task? Fail(DbException error)
+    {
+        failure = error;
+        return Complete();
+    }
 
     private Task? AddAll(CompiledNode from)
     {

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
@@ -8,11 +9,12 @@ namespace Picodata.Sql.Execution;
 /// The actions of a MERGE into a spread table that wait for their rows' locks. It takes these in one request to each place, and then
 /// applies the actions in their order.
 /// </summary>
-internal sealed class MergeBatch(SpreadTable table, ExecutionContext context)
+/// <param name="apply">Runs a clause for a joined row. It gets the newest version of a matched row.</param>
+internal sealed class MergeBatch(SpreadTable table, ExecutionContext context, Func<Datum[], int, ReadOnlySpan<byte>, Task?> apply)
 {
     private const int MostActions = 1024, MostBytes = 1 << 20;
 
-    private readonly List<(Datum[] Row, WriteRun Run)> actions = [];
+    private readonly List<(Datum[] Row, int Clause, bool IsMatched)> actions = [];
     private readonly FoundRows matched = new(table, context), deleted = new(table, context);
     private long bytes;
 
@@ -21,16 +23,16 @@ internal sealed class MergeBatch(SpreadTable table, ExecutionContext context)
     public bool IsFull => matched.IsFull || actions.Count >= MostActions || bytes >= MostBytes;
 
     /// <param name="primaryKey">Of the matched row, if there is one.</param>
-    public void Add(Datum[] row, WriteRun run, bool deletes, ReadOnlySpan<byte> primaryKey)
+    public void Add(Datum[] row, int clause, MergeAction action, ReadOnlySpan<byte> primaryKey)
     {
-        actions.Add((row, run));
+        actions.Add((row, clause, action != MergeAction.Insert));
         bytes += StatementMemory.SizeOf(row);
-        if (run is ChangingRun)
+        if (action != MergeAction.Insert)
         {
             matched.Add(row, primaryKey);
         }
 
-        if (deletes)
+        if (action == MergeAction.Delete)
         {
             deleted.Add(row, primaryKey);
         }
@@ -46,8 +48,8 @@ internal sealed class MergeBatch(SpreadTable table, ExecutionContext context)
             for (int i = 0, changed = 0; i < actions.Count && wait is null; i++)
             {
                 context.CheckCancelled();
-                (Datum[] row, WriteRun run) = actions[i];
-                wait = run is ChangingRun change ? change.ChangeMatched(row, latest[changed++].Span) : ((InsertingRun)run).Insert(row);
+                (Datum[] row, int clause, bool isMatched) = actions[i];
+                wait = apply(row, clause, isMatched ? latest[changed++].Span : default);
             }
 
             return wait;

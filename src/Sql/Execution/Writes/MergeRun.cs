@@ -13,39 +13,64 @@ internal sealed record MergeShape(CompiledNode Source, RowLocator Locator, Merge
 
 /// <summary>One compiled WHEN.</summary>
 /// <param name="Begin">Gives an <see cref="InsertingRun"/>, a <see cref="ChangingRun"/>, or null for DO NOTHING.</param>
-internal sealed record MergeClauseShape(bool IsMatched, Evaluator? Condition, MergeAction Action, Func<ExecutionContext, WriteRun?> Begin);
+internal sealed record MergeClauseShape(bool IsMatched, Evaluator? Condition, MergeAction Action, Func<ExecutionContext, WriteRun?> Begin)
+{
+    /// <summary>The action may remove a unique key with which an earlier insert conflicts.</summary>
+    public bool FreesKeys { get; init; }
+}
 
 /// <summary>MERGE: hands each joined row to the first clause that applies. 21000 when a row of the table would be changed twice.</summary>
 internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : WriteRun(context, [], 0)
 {
     private readonly TupleWriter key = new();
     private readonly Dictionary<uint, FoundKeys> changed = [];
-    private readonly MergeBatch? batch = !context.CallsRoutines && shape.BatchedSpace is { } space
-        && context.Spread?.Find(space) is { } table ? new MergeBatch(table, context) : null;
+    private MergeBatch? batch;
 
-    public override bool HasPending => batch is { IsEmpty: false };
+    /// <summary>One for each clause.</summary>
+    private WriteRun?[] actions = [];
+
+    public override bool HasPending => batch is { IsEmpty: false } || Array.Exists(actions, action => action?.HasPending == true);
 
     public override Task? Run()
     {
-        WriteRun?[] actions = BeginActions();
-        if ((InOrder(this, run => run.TakeAll(actions), run => run.batch!.Apply()) ?? batch?.Apply()) is { } blocked)
+        actions = BeginActions();
+        if (!Context.CallsRoutines && shape.BatchedSpace is { } space && Context.Spread?.Find(space) is { } table)
         {
-            return blocked;
+            batch = new MergeBatch(table, Context, Apply);
         }
 
+        Task? wait = InOrder(this, run => run.TakeAll() ?? run.Complete(), (run, _) => run.Complete());
         AffectedRows = actions.Sum(action => action?.AffectedRows ?? 0);
-        return actions.OfType<InsertingRun>().Select(insert => insert.Complete()).FirstOrDefault(wait => wait is not null);
+        return wait;
+    }
+
+    private Task? Complete() => batch?.Apply() ?? SendInserts();
+
+    private Task? SendInserts() =>
+        actions.OfType<InsertingRun>().Select(insert => insert.Complete()).FirstOrDefault(wait => wait is not null);
+
+    /// <param name="latest">The matched row if it is locked already; else empty.</param>
+    private Task? Apply(Datum[] row, int clause, ReadOnlySpan<byte> latest)
+    {
+        if (actions[clause] is not ChangingRun change)
+        {
+            return ((InsertingRun)actions[clause]!).Insert(row);
+        }
+
+        // A routine would send the rows too, but that overwrites the buffer which holds the matched row.
+        bool mustSend = Context.Spread is not null && (shape.Clauses[clause].FreesKeys || Context.CallsRoutines);
+        return (mustSend ? SendInserts() : null) ?? change.ChangeMatched(row, latest);
     }
 
     /// <summary>Statement triggers fire for INSERT, UPDATE and DELETE in this order before the rows, and in reverse after them.</summary>
     private WriteRun?[] BeginActions()
     {
-        var actions = new WriteRun?[shape.Clauses.Length];
+        var begun = new WriteRun?[shape.Clauses.Length];
         int start = Context.PendingTriggers?.OfStatement.Count ?? 0;
-        foreach (int i in Enumerable.Range(0, actions.Length).OrderBy(
+        foreach (int i in Enumerable.Range(0, begun.Length).OrderBy(
             i => shape.Clauses[i].Action switch { MergeAction.Insert => 0, MergeAction.Update => 1, _ => 2 }))
         {
-            actions[i] = shape.Clauses[i].Begin(Context);
+            begun[i] = shape.Clauses[i].Begin(Context);
         }
 
         if (Context.PendingTriggers?.OfStatement is { } after)
@@ -55,23 +80,23 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
             after.AddRange(own);
         }
 
-        return actions;
+        return begun;
     }
 
-    private Task? TakeAll(WriteRun?[] actions)
+    private Task? TakeAll()
     {
         using RowSource source = shape.Source.Open(Context);
         Task? wait = null;
         while (wait is null && source.MoveNext())
         {
             Context.CheckCancelled();
-            wait = Take(source, actions);
+            wait = Take(source);
         }
 
         return wait;
     }
 
-    private Task? Take(RowSource source, WriteRun?[] actions)
+    private Task? Take(RowSource source)
     {
         Datum[] row = source.Row;
         TableDef? holder = shape.Locator.WriteKey(row, key);
@@ -91,10 +116,10 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
 
         if (batch is null)
         {
-            return action is ChangingRun change ? change.ChangeMatched(row, latest: default) : ((InsertingRun)action).Insert(row);
+            return Apply(row, first, latest: default);
         }
 
-        batch.Add(KeptRows.Take(source), action, shape.Clauses[first].Action == MergeAction.Delete, key.Written);
+        batch.Add(KeptRows.Take(source), first, shape.Clauses[first].Action, key.Written);
         return batch.IsFull ? batch.Apply() : null;
     }
 

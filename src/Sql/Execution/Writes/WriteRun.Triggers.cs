@@ -52,7 +52,7 @@ internal abstract partial class WriteRun
         ];
         TupleWriter tuple = Context.TupleWriter;
         target.WriteChanged(latest, written, Array.ConvertAll(written, one => row[one.Ordinal]), tuple, Context);
-        if (Unless(target.Update(key, tuple.Written, Context), target, row) is { } wait)
+        if (WriteUpdate(target, key, tuple.Written) is { } wait)
         {
             return wait;
         }

@@ -74,18 +74,27 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
         }
     }
 
+    /// <summary>Replaces a locked row. Returns null, or what to wait for before the statement runs again.</summary>
+    protected virtual Task? WriteUpdate(WriteTarget target, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> changed)
+    {
+        WriteResult result = target.Update(oldPrimaryKey, changed, Context);
+        return result.Outcome == WriteOutcome.Duplicate
+            ? throw target.UniqueViolation(result.Index, changed, Context)
+            : Unless(result, target, null);
+    }
+
     /// <summary>Does work that may leave rows pending. If it fails, these come first, with an error or a wait of their own.</summary>
-    /// <param name="send">Writes the pending rows.</param>
-    protected static Task? InOrder<TRun>(TRun run, Func<TRun, Task?> work, Func<TRun, Task?> send)
+    /// <param name="send">Gets the error, and writes the pending rows.</param>
+    protected static Task? InOrder<TRun>(TRun run, Func<TRun, Task?> work, Func<TRun, DbException, Task?> send)
         where TRun : WriteRun
     {
         try
         {
             return work(run);
         }
-        catch (DbException) when (run.HasPending)
+        catch (DbException error) when (run.HasPending)
         {
-            if (send(run) is { } wait)
+            if (send(run, error) is { } wait)
             {
                 return wait;
             }

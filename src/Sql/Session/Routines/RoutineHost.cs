@@ -45,6 +45,7 @@ internal sealed class RoutineHost(
 
     public IDisposable Enter(StoredFunction function)
     {
+        transaction.Elsewhere?.Unsent.ForEach(rows => rows.SendNow(runner.BlockForLock));
         variables ??= evaluation.Feature<RoutineCalls>().Memory;
         bool hasSpread = engine.Options.Shards?.HasSpread == true || transaction.Elsewhere is not null;
         var scope = new CallScope(function, transaction, frame, settings, variables, share, hasSpread);

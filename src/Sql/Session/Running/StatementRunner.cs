@@ -285,6 +285,9 @@ internal sealed class StatementRunner(
 
     public Resumed<bool> WaitLockAsync(Task wait) => WaitAsync(work.WaitLockAsync(wait));
 
+    /// <summary>Only for the thread of a statement that calls routines, which may block.</summary>
+    public void BlockForLock(Task wait) => work.WaitLockAsync(wait).AsTask().GetAwaiter().GetResult();
+
     public Resumed<bool> FlushAsync(ICommandOutput output) => WaitAsync(SendAsync(output));
 
     /// <summary>Runs a step that may take long. The call counts as long from then on.</summary>

@@ -78,6 +78,10 @@ public sealed class BatchedWriteTests
     [InlineData("insert into s values (1, 0), (1, 5) on conflict (id) do update set id = 5000 returning id", "(5000) (1)")]
     [InlineData("merge into s using (values (1), (2), (1)) m (i) on id = i when matched then update set v = 0", "21000")]
     [InlineData("merge into s using (values (1), (1)) m (i) on id = i when matched then update set v = -1", "23514")]
+    [InlineData("merge into s using (values (0), (5)) m (i) on id = i when not matched then insert values (5) when matched then delete",
+        "23505")]
+    [InlineData("merge into s using (values (0), (5)) m (i) on id = i when not matched then insert values (5) "
+        + "when matched then update set v = -1", "23505")]
     [InlineData("insert into r values (1, 0), (1001, 0), (2, 0) on conflict (id) do update set v = 0 returning id", "(1) (1001) (2)")]
     [InlineData("insert into s select nextval('ids') from generate_series(1, 3) on conflict do nothing "
         + "returning (select currval('ids') + 0 * id)", "(5000) (5001) (5002)")]

@@ -109,7 +109,7 @@ internal sealed class HomeShards(Database database) : IShards
 
         public bool HasWrites => false;
 
-        private readonly Stack<IReadOnlyList<ShardAccess>?> suspended = [];
+        private readonly Stack<(IReadOnlyList<ShardAccess>?, List<IUnsentRows>)> suspended = [];
         private IReadOnlyList<ShardAccess>? running;
 
         public ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel)
@@ -119,13 +119,19 @@ internal sealed class HomeShards(Database database) : IShards
             return ValueTask.CompletedTask;
         }
 
-        public void EndStatement() => running = null;
+        public List<IUnsentRows> Unsent { get; private set; } = [];
 
-        public void RollbackStatement() => running = null;
+        public void EndStatement() => (running, Unsent) = (null, []);
 
-        public void Suspend() => suspended.Push(running);
+        public void RollbackStatement() => EndStatement();
 
-        public void Resume() => running = suspended.Pop();
+        public void Suspend()
+        {
+            suspended.Push((running, Unsent));
+            Unsent = [];
+        }
+
+        public void Resume() => (running, Unsent) = suspended.Pop();
 
         public bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Use(table, true).TryGet(table.SpaceId, indexId, key, out tuple);
 
@@ -195,11 +201,11 @@ internal sealed class HomeShards(Database database) : IShards
         }
 
         public WriteResult UpdateAll(
-            SpreadTable table, IReadOnlyList<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Tuple)> rows, out int done)
+            SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
         {
-            for (done = 0; done < rows.Count; done++)
+            for (done = 0; done < keys.Count; done++)
             {
-                if (Update(table, rows[done].Key.Span, rows[done].Tuple.Span) is { Outcome: not WriteOutcome.Done } result)
+                if (Update(table, keys[done].Span, tuples[done].Span) is { Outcome: not WriteOutcome.Done } result)
                 {
                     return result;
                 }

@@ -13,6 +13,10 @@ public sealed class KeyUpdateTests
         create table u (k int, id int, code int, name text, twice int generated always as (2 * code) stored,
             primary key (k, id), unique (k, twice)) distributed by (k);
         create unique index on u (k, lower(name));
+        create function touch() returns trigger language plpgsql as 'begin new.id := new.id; return new; end';
+        create trigger touch before update of name on u for each row execute function touch();
+        create function seen(n int) returns int language plpgsql as
+            'begin if n % 7 > 0 then return n; end if; return (select count(*) from s where id < 0); end';
         create table kid (id int primary key, s int references s on update cascade);
         insert into s select i, i from generate_series(1, 2000) i;
         insert into kid select i, i from generate_series(1, 5) i;
@@ -49,6 +53,8 @@ public sealed class KeyUpdateTests
     [InlineData("case when id = 30 then 1500 else -id + 0 / (id - 40) end", "23505")]
     [InlineData("case when id = 50 then 1500 else -id + 0 / (id - 40) end", "22012")]
     [InlineData("nullif(-id, -900)", "23502")]
+    [InlineData("-id, v = seen(id)", "(2000)")]
+    [InlineData("case when id = 30 then 1500 else -id end, v = seen(id)", "23505")]
     public async Task Rows_affect_each_other_as_on_one_replicaset(string id, string start)
     {
         await using SpreadTwins twins = await OpenAsync();
@@ -63,6 +69,7 @@ public sealed class KeyUpdateTests
     public async Task A_later_write_of_the_statement_meets_the_new_keys()
     {
         await using SpreadTwins twins = await OpenAsync();
+        await twins.RunAsync("drop trigger touch on u");
         for (int k = 1; k <= 9; k++)
         {
             string outcome = await twins.RunAsync(
@@ -115,6 +122,28 @@ public sealed class KeyUpdateTests
         Assert.Equal(state, (await waiting).Split(' ')[0]);
         string counts = await watcher.RunAsync("select count(*) filter (where id < 0), count(*) from s");
         Assert.Equal(state == "" ? "(35,2000)" : "(21,2021)", counts);
+    }
+
+    /// <summary>A function cannot let the statement begin again, so the batch goes on where it has stopped.</summary>
+    [Fact]
+    public async Task A_function_waits_for_the_new_key_of_an_earlier_row()
+    {
+        await using SpreadPlaces places = await OpenPlacesAsync();
+        await using SqlClient waiter = new(places.Bench.Session()), holder = new(places.Bench.Session());
+        await using var watcher = new SqlClient(places.Bench.Session());
+        const string Waiters = "select count(*) from pg_stat_activity where wait_event_type = 'Lock'";
+
+        for (int id = 8; id < 14; id++)
+        {
+            await holder.RunAsync($"begin; insert into s values (-{id})");
+            Task<string> waiting = waiter.RunAsync(
+                "begin; update s set id = -id, v = seen(id) where id between 8 and 14; select count(*), min(v) from s where id < 0");
+            await Poll.UntilAsync(async () => await watcher.RunAsync(Waiters) == "(1)", "the statement waits", 20);
+            await holder.RunAsync("rollback");
+
+            Assert.Equal("(7,6)", await waiting);
+            Assert.Equal("(2000)", await waiter.RunAsync("select count(*) from s; rollback"));
+        }
     }
 
     [Fact]
