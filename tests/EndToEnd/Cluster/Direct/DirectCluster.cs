@@ -172,6 +172,6 @@ public sealed class DirectCluster : IAsyncLifetime
     }
 }
 
-/// <summary>The tests that share one <see cref="DirectCluster"/>.</summary>
+/// <summary>The tests that share one <see cref="DirectCluster"/>. Together they may create at most 128 users and roles.</summary>
 [CollectionDefinition(nameof(DirectCluster))]
 public sealed class DirectClusterTests : ICollectionFixture<DirectCluster>;
