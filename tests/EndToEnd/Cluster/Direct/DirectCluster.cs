@@ -8,6 +8,9 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Three replicasets of one instance each with a third of the buckets: i1 is the home, and i2 has the rows of <see cref="Keys"/>.</summary>
 public sealed class DirectCluster : IAsyncLifetime
 {
+    /// <summary>No test creates more tables than this.</summary>
+    private const int TablesInUse = 16;
+
     private readonly TempDirectory directory = new();
     private int tables;
 
@@ -86,7 +89,9 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")
     {
-        string name = $"t{Interlocked.Increment(ref tables)}";
+        int number = Interlocked.Increment(ref tables);
+        string name = $"t{number}";
+        await (number % TablesInUse == 0 ? DropUsersAsync(before: number - TablesInUse) : Task.CompletedTask);
         await AtHomeAsync($"CREATE TABLE {name} (id bigint PRIMARY KEY, n int NOT NULL DEFAULT 0{more}); INSERT INTO {name} (id) SELECT unnest(ARRAY[{string.Join(',', Keys[..10])}])");
         await UntilMovedAsync(name);
         return name;
@@ -170,8 +175,18 @@ public sealed class DirectCluster : IAsyncLifetime
         });
         return client!;
     }
+
+    /// <summary>A cluster may have 128 users and roles. Tests name theirs after a table, such as raw_t7 or t7_reader.</summary>
+    private async Task DropUsersAsync(int before)
+    {
+        string old = $"SELECT string_agg(name, ', ') FROM _pico_user WHERE substring(name, '(?:^|_)t(\\d+)(?:_|$)')::int < {before}";
+        if (await AtHomeAsync(old) is string names)
+        {
+            await AtHomeAsync($"REASSIGN OWNED BY {names} TO admin; DROP OWNED BY {names}; DROP ROLE {names}");
+        }
+    }
 }
 
-/// <summary>The tests that share one <see cref="DirectCluster"/>. Together they may create at most 128 users and roles.</summary>
+/// <summary>The tests that share one <see cref="DirectCluster"/>.</summary>
 [CollectionDefinition(nameof(DirectCluster))]
 public sealed class DirectClusterTests : ICollectionFixture<DirectCluster>;

@@ -4,10 +4,10 @@ using static Picodata.EndToEnd.Cluster.RawRounds;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Blocks with portals, Flush messages and SET stay direct, and get the bytes that they get at the home.</summary>
-/// <remarks>It has its own cluster, because its many users would exceed the limit in the shared one.</remarks>
+[Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 [Trait("turn", "3")]
-public sealed class DriverPatternTests(DirectCluster cluster) : IClassFixture<DirectCluster>
+public sealed class DriverPatternTests(DirectCluster cluster)
 {
     private static readonly byte[] Begin = Query("BEGIN"), Commit = Query("COMMIT"), ToHome = Query("SELECT FROM pg_am LIMIT 0");
 

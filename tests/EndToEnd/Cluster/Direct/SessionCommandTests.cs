@@ -6,10 +6,10 @@ using static Picodata.EndToEnd.Cluster.RawRounds;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>What pools and frameworks send around each request changes the session without the home (docs/internals/direct.md).</summary>
-/// <remarks>It has its own cluster, because its many users would exceed the limit in the shared one.</remarks>
+[Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 [Trait("turn", "3")]
-public sealed class SessionCommandTests(DirectCluster cluster) : IClassFixture<DirectCluster>
+public sealed class SessionCommandTests(DirectCluster cluster)
 {
     private static readonly string[] Statements =
     [
