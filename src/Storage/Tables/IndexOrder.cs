@@ -16,6 +16,13 @@ public sealed unsafe class IndexOrder
             return key.CompareRows(first, second, key.Count);
     }
 
+    /// <summary>True when two rows are equal in the index's own parts. NULL counts as equal to NULL.</summary>
+    public bool HaveSameKey(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        fixed (byte* first = left, second = right)
+            return key.CompareRows(first, second, key.Own) == 0;
+    }
+
     /// <summary>True when a scan of the range would give the row.</summary>
     public bool Includes(in KeyRange range, ReadOnlySpan<byte> tuple) =>
         (range.From.IsEmpty || CompareKey(range.From.Span, tuple) < (range.FromInclusive ? 1 : 0))

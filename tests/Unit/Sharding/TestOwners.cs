@@ -271,7 +271,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<BranchAnswer> WriteAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple) => CallAsync("write", () => branch.WriteAsync(write, spaceId, key, tuple));
 
-    public ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows) => CallAsync("writes", () => branch.WriteAllAsync(write, spaceId, rows));
+    public ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows) =>
+        CallAsync(write == BranchWrite.Insert ? "inserts" : "writes", () => branch.WriteAllAsync(write, spaceId, rows));
 
     public ValueTask<int> SavepointAsync() => CallAsync("savepoint", branch.SavepointAsync);
 

@@ -46,6 +46,9 @@ internal sealed class InsertRun : InsertingRun
 
     public override bool HasPending => pending is { IsEmpty: false } || upserts is { Count: > 0 };
 
+    /// <inheritdoc cref="PendingRows.HasKeyOf"/>
+    public bool HasPendingKeyOf(ReadOnlySpan<byte> stored) => pending?.HasKeyOf(stored) == true;
+
     public override Task? Complete() => pending?.Send() ?? upserts?.Send();
 
     public override Task? Insert(Datum[] from)
@@ -265,8 +268,7 @@ internal sealed class InsertRun : InsertingRun
         shape.Target.Bound?.RequireAfterConflict(changed, Context);
         shape.Target.Complete(changed, shape.Rows.Assignments, values, Context, CheckKind.ChangedRow);
         shape.Target.WriteChanged(old, shape.Rows.Assignments, values, tuple, Context);
-        WriteResult result = shape.Target.Update(takenKey, tuple.Written, Context);
-        return Unless(result, shape.Target, changed) ?? Updated(takenKey, changed);
+        return WriteUpdate(shape.Target, takenKey, tuple.Written) ?? Updated(takenKey, changed);
     }
 
     /// <param name="changed">Null when a trigger has left the row as it is.</param>

@@ -58,8 +58,20 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
         }
 
         // A routine would send the rows too, but that overwrites the buffer which holds the matched row.
-        bool mustSend = Context.Spread is not null && (shape.Clauses[clause].FreesKeys || Context.CallsRoutines);
+        bool mustSend = Context.Spread is not null && (Context.CallsRoutines || (shape.Clauses[clause].FreesKeys && MayInsertKeyOf(latest)));
         return (mustSend ? SendInserts() : null) ?? change.ChangeMatched(row, latest);
+    }
+
+    /// <summary>True when a row that waits to be inserted may conflict with the matched row, which is unknown if empty.</summary>
+    private bool MayInsertKeyOf(ReadOnlySpan<byte> latest)
+    {
+        bool may = latest.IsEmpty;
+        for (int i = 0; i < actions.Length && !may; i++)
+        {
+            may = actions[i] is InsertRun insert && insert.HasPendingKeyOf(latest);
+        }
+
+        return may;
     }
 
     /// <summary>Statement triggers fire for INSERT, UPDATE and DELETE in this order before the rows, and in reverse after them.</summary>

@@ -24,7 +24,25 @@ internal sealed class PendingRows(SpreadTable table, WriteTarget target, Executi
     /// <summary>Place of the first row that is not known to be written, counted from the first that was added.</summary>
     public int FailedAt => sent;
 
-    /// <summary>Takes a row in. Not null: it was not taken, and is to be given again behind that.</summary>
+    /// <summary>True when a row that is not sent yet has one of the unique keys of a stored row.</summary>
+    public bool HasKeyOf(ReadOnlySpan<byte> stored)
+    {
+        foreach (TableIndex index in rows.Count == 0 ? [] : target.Table.Indexes.Where(index => index.IsUnique))
+        {
+            IndexOrder order = context.Transaction.OrderOf(table.SpaceId, index.Storage.Id);
+            foreach (ReadOnlyMemory<byte> row in rows)
+            {
+                if (order.HaveSameKey(row.Span, stored))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Adds a row. If it returns a wait, the caller must add the row again after it.</summary>
     public Task? Add(ReadOnlySpan<byte> tuple, ReadOnlySpan<byte> oldPrimaryKey = default)
     {
         if ((rows.Count == Most || bytes > MostBytes) && Send() is { } wait)
@@ -59,7 +77,7 @@ internal sealed class PendingRows(SpreadTable table, WriteTarget target, Executi
         }
     }
 
-    /// <summary>Writes all rows. Not null: those that are left have to wait for a lock.</summary>
+    /// <summary>Writes all rows. If it returns a wait for a lock, the remaining rows stay here.</summary>
     public Task? Send()
     {
         if (failure is not null)
@@ -79,17 +97,12 @@ internal sealed class PendingRows(SpreadTable table, WriteTarget target, Executi
         keys.RemoveRange(0, Math.Min(done, keys.Count));
         sent += done;
         bytes = rows.Sum(row => row.Length);
-        switch (result.Outcome)
+        if (result.Outcome == WriteOutcome.Duplicate)
         {
-            case WriteOutcome.Done:
-                return null;
-            case WriteOutcome.MustWait:
-                return result.Wait ?? Task.CompletedTask;
-            case WriteOutcome.Duplicate:
-                failure = () => target.UniqueViolation(result.Index, refused.Span, context);
-                throw failure();
-            default:
-                throw WriteTarget.SerializationFailure();
+            failure = () => target.UniqueViolation(result.Index, refused.Span, context);
+            throw failure();
         }
+
+        return WriteRun.WaitFor(result, null, null, context);
     }
 }

@@ -124,7 +124,7 @@ public sealed class InsertsWithRoutinesTests
     [InlineData("s", "1,1 2,0 3,0 4,1 ,1 5,1", 5)]
     [InlineData("r", "1,1 102,0 3,0 104,1 104,1 5,1 6,0", 5)]
     [InlineData("r", "1,1 102,0 3,1 104,1 5,-1 6,1", 5)]
-    public async Task Copy_names_the_wrong_line_behind_skipped_rows(string table, string lines, int wrong)
+    public async Task Copy_names_the_wrong_line_after_skipped_rows(string table, string lines, int wrong)
     {
         await using SpreadTwins twins = await OpenAsync();
         await twins.RunAsync($"create trigger a before insert on {table} for each row execute function skip()");

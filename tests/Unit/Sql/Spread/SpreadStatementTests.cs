@@ -235,7 +235,7 @@ public sealed class SpreadStatementTests
             if (expected is null)
             {
                 await client.RunAsync(sql);
-                Assert.Equal(2, places.Calls["writes"]);
+                Assert.Equal(2, places.Calls["inserts"]);
                 Assert.Equal("(340)", await client.RunAsync("select count(*) from t"));
                 return;
             }

@@ -167,7 +167,7 @@ public sealed class OwnerLockTests
         await s.A.RunAsync("delete from t");
         await s.A.RunAsync("begin; insert into t values (1, 1)");
         TaskCompletionSource sent = new(TaskCreationOptions.RunContinuationsAsynchronously), arrives = new();
-        s.Places.Silence = call => call is "write" or "writes" && sent.TrySetResult() ? arrives.Task : Task.CompletedTask;
+        s.Places.Silence = call => call == "inserts" && sent.TrySetResult() ? arrives.Task : Task.CompletedTask;
         Task insert = Task.Run(() => s.B.RunAsync("insert into t values (1, 2)"));
         await sent.Task.WaitAsync(Patience);
 
