@@ -12,14 +12,17 @@ internal static class FragmentSettings
     private const string Start = "/*settings ", End = "*/";
 
     /// <summary>The text as it is, when the settings have their default effect.</summary>
-    public static string Attach(string sql, TypeContext types)
+    /// <param name="usesTimeZone">Other fragments must also run at a place that does not know the zone.</param>
+    public static string Attach(string sql, TypeContext types, bool usesTimeZone)
     {
+        string zone = usesTimeZone && types.TimeZone != SessionTimeZone.Utc ? " " + Uri.EscapeDataString(types.TimeZone.Name) : "";
         (double similarity, double word, double strictWord) = types.TrigramThresholds;
         return types is { ExtraFloatDigits: > 0, ByteaOutput: ByteaOutput.Hex } && types.TrigramThresholds == TrigramThresholds.Default
+            && zone == ""
             ? sql
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"{Start}{types.ExtraFloatDigits} {types.ByteaOutput} {similarity} {word} {strictWord}{End}{sql}");
+                $"{Start}{types.ExtraFloatDigits} {types.ByteaOutput} {similarity} {word} {strictWord}{zone}{End}{sql}");
     }
 
     public static TypeContext Of(string sql)
@@ -35,6 +38,7 @@ internal static class FragmentSettings
             ExtraFloatDigits = int.Parse(values[0], CultureInfo.InvariantCulture),
             ByteaOutput = Enum.Parse<ByteaOutput>(values[1]),
             TrigramThresholds = new TrigramThresholds(Number(2), Number(3), Number(4)),
+            TimeZone = values.Length > 5 ? SessionTimeZone.Find(Uri.UnescapeDataString(values[5]), isSetting: true) : SessionTimeZone.Utc,
         };
 
         double Number(int at) => double.Parse(values[at], CultureInfo.InvariantCulture);

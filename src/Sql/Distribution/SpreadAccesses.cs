@@ -153,9 +153,10 @@ internal sealed class SpreadAccesses
     public static FragmentKey? KeyAmong(TableScanNode scan, IReadOnlyList<FragmentParameter> parameters)
     {
         List<BoundExpression> values = [.. parameters.Select(parameter => Conditions.Bare(parameter.Value))];
+        HashSet<BoundExpression> known = [.. values];
         List<BoundExpression> terms = Conditions.Terms(scan.Filter);
         int[] key = [.. scan.Table.Distribution.Columns.Select(ordinal =>
-            (OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms, values.Contains)) is [var only]
+            (OfRange(scan, ordinal) ?? OfTerms(scan, ordinal, terms, known.Contains)) is [var only]
             && only.Type.Kind == scan.Table.Columns[ordinal].Type.Kind ? values.IndexOf(Conditions.Bare(only)) : -1)];
         return scan.Table.Spread is { IsWhole: false } && !key.Contains(-1) ? new FragmentKey(scan.Table, key) : null;
     }

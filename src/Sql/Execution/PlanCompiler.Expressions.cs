@@ -45,7 +45,7 @@ internal sealed partial class PlanCompiler
         BoundCast cast => Cast(cast),
         BoundRelabel relabel => Expression(relabel.Operand),
         BoundAnd and => new AndEvaluator(Expressions(and.Operands)),
-        BoundOr or => new OrEvaluator(Expressions(or.Operands)),
+        BoundOr or => Alternatives(or),
         BoundNot not => new NotEvaluator(Expression(not.Operand)),
         BoundIsNull test => new IsNullEvaluator(Expression(test.Operand), test.Negated),
         BoundIsBool test => new IsTruthEvaluator(
@@ -61,7 +61,7 @@ internal sealed partial class PlanCompiler
         BoundNullIf nullIf => new NullIfEvaluator(Local(nullIf.Local), Expression(nullIf.Value), Expression(nullIf.Condition)),
         BoundInList list => InList(list),
         BoundQuantified quantified => Quantified(quantified),
-        BoundArray array => new ArrayEvaluator(Expressions(array.Elements), array.IsNested, array.Type),
+        BoundArray array => ArrayOf(array),
         BoundSubscript subscript => size.Watch(Subscript(subscript), subscript.Type),
         BoundRow record => new RowEvaluator(Expressions(record.Fields), new RecordShape([.. record.Fields.Select(field => field.Type)], record.Names), record.Missing is null ? null : Expression(record.Missing)),
         BoundField field => new FieldEvaluator(Expression(field.Record), field.Field),
@@ -101,6 +101,13 @@ internal sealed partial class PlanCompiler
         return function.Volatility == Volatility.Immutable && Array.TrueForAll(arguments, argument => argument.TryConstant(out _))
             ? Fold(result)
             : size.Watch(result, call.Type);
+    }
+
+    private Evaluator ArrayOf(BoundArray array)
+    {
+        Evaluator[] elements = Expressions(array.Elements);
+        var result = new ArrayEvaluator(elements, array.IsNested, array.Type);
+        return Array.TrueForAll(elements, element => element.TryConstant(out _)) ? Fold(result) : result;
     }
 
     private Evaluator Cast(BoundCast cast)
@@ -172,6 +179,14 @@ internal sealed partial class PlanCompiler
         return choice.Operand is null || choice.Local is null ? body : new LetEvaluator(Local(choice.Local), Expression(choice.Operand), body);
     }
 
+    private Evaluator Alternatives(BoundOr or)
+    {
+        var plain = new OrEvaluator(Expressions(or.Operands));
+        return RowSetEvaluator.PartsOf(or) is var (slots, rows)
+            ? new RowSetEvaluator(slots, Array.ConvertAll(rows, row => Expressions(row)), plain, NextState())
+            : plain;
+    }
+
     private Evaluator InList(BoundInList list)
     {
         Evaluator operand = Expression(list.Operand);
@@ -197,10 +212,11 @@ internal sealed partial class PlanCompiler
         Evaluator left = Expression(quantified.Left);
         Evaluator array = Expression(quantified.Array);
         SqlType? element = quantified.Array.Type.Element;
-        if (!quantified.IsAll && quantified.Comparison == ComparisonOperator.Equal && element is not null
+        if (quantified.Comparison == (quantified.IsAll ? ComparisonOperator.NotEqual : ComparisonOperator.Equal) && element is not null
             && element.Kind == quantified.Left.Type.Kind && element.Kind != DatumKind.Record)
         {
-            return new ArrayMembershipEvaluator(left, array, NextState());
+            var isMember = new ArrayMembershipEvaluator(left, array, NextState());
+            return quantified.IsAll ? new NotEvaluator(isMember) : isMember;
         }
 
         return new QuantifiedEvaluator(

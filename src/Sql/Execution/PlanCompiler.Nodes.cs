@@ -89,9 +89,11 @@ internal sealed partial class PlanCompiler
             scan.Table.SpaceId, indexId, descending, range is null ? null : new RangeLookupShape(indexId, range),
             Lookup(scan.Table, scan.Lookup), mayStopEarly: reader.Demand == Demand.Few);
         int? fetched = FetchedStateOf(scan);
+        bool hasWholeKeys = scan is IndexScanNode { Index.IsUnique: true } unique && unique.Range.Equal.Count + 1 == unique.Index.Parts.Count;
         return context => new IndexScanSource(shape, range, descending, context.Statistics?.Of(scan), context)
         {
             Narrowed = narrowed,
+            ReadsKeysForward = !descending || hasWholeKeys,
             Fetched = FetchedIn(context, fetched),
         };
     }
@@ -133,7 +135,7 @@ internal sealed partial class PlanCompiler
     {
         var shape = new FragmentShape(
             [.. fragment.Scans.Select(scan => scan.Table.SpaceId).Distinct()], joinStates?.Brought, fragment.Sql, Expressions(fragment.Parameters.Select(parameter => parameter.Value)), [.. fragment.Parameters.Select(parameter => parameter.Type)],
-            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : joinStates?.Exchange, Key = fragment.Key };
+            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : joinStates?.Exchange, Key = fragment.Key, UsesTimeZone = fragment.UsesTimeZone };
         return context => new FragmentSource(shape, context);
     }
 

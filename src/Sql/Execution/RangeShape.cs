@@ -19,6 +19,9 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
     /// <summary>The part behind the equal ones.</summary>
     internal sealed record Next(ColumnCodec Codec, bool Descending, bool IsNullable, bool MovesNulls);
 
+    /// <summary>True when each range has the rows of one key from a list or an array.</summary>
+    public bool IsList => items is not null || array is not null;
+
     /// <summary>Key ranges in the order in which a scan must read them; none when a value is NULL.</summary>
     public IEnumerator<KeyRange> Ranges(bool descending, ExecutionContext context)
     {
@@ -28,7 +31,7 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             return NoRanges();
         }
 
-        return items is not null || array is not null ? Points(prefix, descending, context)
+        return IsList ? Points(prefix, descending, context)
             : next is { MovesNulls: true } ? NullsMoved(prefix, descending, context)
             : One(prefix, context);
     }

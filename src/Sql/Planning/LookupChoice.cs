@@ -12,7 +12,9 @@ namespace Picodata.Sql;
 internal sealed class LookupChoice(BoundTableSource table, double rows, Func<IReadOnlyList<BoundExpression>, Access> treeAccess)
 {
     /// <summary>These bound the time of planning.</summary>
-    private const int MostBranches = 200, MostDepth = 3;
+    public const int MostBranches = 200;
+
+    private const int MostDepth = 3;
 
     /// <summary>The guess of the share of rows that a search finds. The scan decides by the true number when it runs.</summary>
     private const double SearchedShare = 0.002;

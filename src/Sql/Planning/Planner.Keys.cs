@@ -24,6 +24,7 @@ public sealed partial class Planner
     /// <summary>Adds what follows for inner joins.</summary>
     private void AddImplied(Block block)
     {
+        AddListsOfAlternatives(block);
         if (!block.Units.Exists(unit => IsSpread(unit.Table)))
         {
             if (block.Units.Count > 1)
@@ -40,6 +41,31 @@ public sealed partial class Planner
             found = block.Terms.Count;
             block.Terms.AddRange(Implied(block.Terms, block.Terms, column => block.UnitOf.ContainsKey(column.Range)));
         }
+    }
+
+    /// <summary>
+    /// <c>(k, n) IN ((1, 2), (3, 4))</c> implies <c>k IN (1, 3)</c>. That list names the places of a distribution key. It also lets an
+    /// index serve more alternatives than a union of lookups takes.
+    /// </summary>
+    private void AddListsOfAlternatives(Block block)
+    {
+        foreach (BoundOr or in block.Terms.OfType<BoundOr>().ToArray())
+        {
+            foreach (BoundColumn column in Conditions.Terms(or.Operands[0]).Select(ColumnOfValues).OfType<BoundColumn>().Distinct())
+            {
+                if (IsUseful(or, column) && Disjunctions.Keep(or, term => column.Equals(ColumnOfValues(term))) is { } kept
+                    && Conditions.Terms(kept) is [BoundInList list])
+                {
+                    block.Terms.Add(list with { Items = [.. list.Items.Distinct()] });
+                    CountColumns(block.Terms[^1]);
+                }
+            }
+        }
+
+        bool IsUseful(BoundOr or, BoundColumn column) =>
+            block.UnitOf.TryGetValue(column.Range, out int unit) && block.Units[unit].Table is { Table: var table } source
+            && ((IsSpread(source) && table.Distribution.Columns.Contains(column.Column))
+                || (or.Operands.Count > LookupChoice.MostBranches && table.Indexes.Any(index => index.Parts[0].Ordinal == column.Column)));
     }
 
     /// <summary>Conditions that some columns equal values, as they follow for others.</summary>

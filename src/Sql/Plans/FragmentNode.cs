@@ -22,6 +22,9 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
     /// <summary>The rows that places have sent to each other before, in the order of their numbers.</summary>
     public IReadOnlyList<ExchangedRelation> Exchanged { get; init; } = [];
 
+    /// <summary>True when the places need the session's time zone.</summary>
+    public bool UsesTimeZone { get; init; }
+
     /// <summary>Null unless its parameters give one.</summary>
     internal FragmentKey? Key { get; init; }
 

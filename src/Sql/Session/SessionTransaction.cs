@@ -374,7 +374,7 @@ internal sealed class SessionTransaction(
             Elsewhere?.RollbackTo(entry.Elsewhere);
 
             // an older owner keeps its locks, and only here are circles of waiters found
-            Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
+            Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && !AllMembersKnow(ClusterFeature.WorkAtOwners));
             Storage.KeepSequenceValues();
         }
 
@@ -387,11 +387,11 @@ internal sealed class SessionTransaction(
         changes.Own = null;
     }
 
-    /// <summary>True while a member of the cluster runs an earlier version.</summary>
-    public bool HasOlderMembers()
+    /// <summary>Goes by the versions that are committed now.</summary>
+    public bool AllMembersKnow(ClusterFeature feature)
     {
         using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return !MemberVersions.Know(look, ClusterFeature.WorkAtOwners);
+        return MemberVersions.Know(look, feature);
     }
 
     private int Find(string name)

@@ -119,6 +119,10 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature ExportedSnapshots { get; } = new("exporting a snapshot of several replicasets", Releases.V030);
 
+    public static ClusterFeature FragmentFunctions { get; } = new("calling functions in a fragment", Releases.V030);
+
+    public static ClusterFeature SharedKeyBatches { get; } = new("locking many parents by their keys", Releases.V030);
+
     public static ClusterFeature IndexParameters { get; } = new("keeping the storage parameters of an index", Releases.V030);
 
     public static ClusterFeature Plugins { get; } = new("a plugin", Releases.V030);

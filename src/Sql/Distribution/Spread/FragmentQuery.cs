@@ -17,9 +17,9 @@ internal sealed class FragmentQuery
     private FragmentQuery(FragmentText text, FragmentFrom from, PlacedRows rows, PlanEstimate estimate) => (this.text, this.from, this.rows, this.estimate) = (text, from, rows, estimate);
 
     /// <summary>Over one scan of a spread table.</summary>
-    public static FragmentQuery OfScan(TableScanNode scan, CatalogSnapshot catalog, Func<bool> hasOlderMembers)
+    public static FragmentQuery OfScan(TableScanNode scan, CatalogSnapshot catalog, Predicate<ClusterFeature> allKnow)
     {
-        var text = new FragmentText(catalog, hasOlderMembers, isAlone: true);
+        var text = new FragmentText(catalog, allKnow, isAlone: true);
         var from = new FragmentFrom(text, _ => true, _ => 0);
         PlacedRows rows = from.Scan(scan);
         var terms = new List<BoundExpression>();
@@ -29,9 +29,9 @@ internal sealed class FragmentQuery
 
     /// <summary>Over joins that each place can make by itself; null when it cannot.</summary>
     /// <param name="leastExchanged">As <see cref="FragmentFrom.LeastExchanged"/>.</param>
-    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Func<bool> hasOlderMembers, Func<uint, bool> isSpread, Func<uint, long> estimateRows, double? leastExchanged = null)
+    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Predicate<ClusterFeature> allKnow, Func<uint, bool> isSpread, Func<uint, long> estimateRows, double? leastExchanged = null)
     {
-        var text = new FragmentText(catalog, hasOlderMembers, isAlone: false);
+        var text = new FragmentText(catalog, allKnow, isAlone: false);
         var from = new FragmentFrom(text, isSpread, estimateRows) { LeastExchanged = leastExchanged };
         return from.Of(join) is { } rows ? new FragmentQuery(text, from, rows, join.Estimate) : null;
     }
@@ -171,6 +171,7 @@ internal sealed class FragmentQuery
         var node = new FragmentNode(from.Scans, sql, text.Parameters, columns, isMerged ? order : [])
         {
             Estimate = estimate,
+            UsesTimeZone = text.UsesTimeZone,
             Brought = [.. from.Brought.Select(input => input.Columns.Select(column => column.Type).ToArray())],
             Places = PushDown.PlacesOf(from.Scans),
             Program = isAggregate || tail.Length > 0 ? "aggregate" : head.Length > 0 ? "distinct" : limit.Length > 0 ? "first rows" : "",

@@ -12,14 +12,17 @@ namespace Picodata.Sql;
 /// expression for which that fails is left to its owner, who computes it at home. So nothing here has to be complete to be right.
 /// </summary>
 /// <param name="isAlone">There will be one relation only, which needs no alias.</param>
-internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderMembers, bool isAlone)
+internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFeature> allKnow, bool isAlone)
 {
     private readonly List<FragmentParameter> parameters = [];
     private readonly List<(BoundRange Range, string Name)> relations = [];
     private readonly List<VirtualTableDef> brought = [];
-    private bool? isMixed;
+    private bool? hasAllFunctions;
 
     public IReadOnlyList<FragmentParameter> Parameters => parameters;
+
+    /// <summary>True once an expression was written whose value depends on the session's time zone.</summary>
+    public bool UsesTimeZone { get; private set; }
 
     /// <summary>Adds a table or brought rows; gives what columns are said by, and the text for FROM.</summary>
     public (BoundRange Range, string From) Add(Relation relation)
@@ -89,7 +92,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
 
         int before = parameters.Count;
         var text = new StringBuilder();
-        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || !(isMixed ??= hasOlderMembers())) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
+        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || (hasAllFunctions ??= allKnow(ClusterFeature.FragmentFunctions))) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
         {
             return text.ToString();
         }
@@ -98,9 +101,10 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
         return null;
     }
 
-    /// <summary>Version 0.1.0 lacks functions and types, and has other answers for some. Plain comparisons are alike.</summary>
+    /// <summary>Earlier versions lack functions, types and the time zone, and have other answers for some. Plain comparisons are alike.</summary>
     private static bool IsSameInAllVersions(BoundExpression expression) => !ExpressionRewriter.Any(expression, part =>
-        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
+        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom || part is BoundQuantified or BoundArray or BoundCase { Operand: not null }
+        || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
 
     private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"")}\"";
 
@@ -174,6 +178,10 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
                 return WriteAll(text, "(", "", $" IS {(test.Negated ? "NOT " : "")}{test.Value switch { true => "TRUE", false => "FALSE", null => "UNKNOWN" }})", test.Operand);
             case BoundInList list:
                 return WriteAll(text, "(", "", list.Negated ? " NOT IN " : " IN ", list.Operand) && WriteAll(text, "(", ", ", "))", [.. list.Items]);
+            case BoundQuantified { Comparison: { } comparison } any:
+                return WriteAll(text, "(", $" {Conditions.Sign(comparison)} {(any.IsAll ? "ALL" : "ANY")} (", "))", any.Left, any.Array);
+            case BoundArray { IsNested: false, Elements.Count: > 0 } array:
+                return WriteAll(text, "ARRAY[", ", ", "]", [.. array.Elements]);
             default:
                 return WriteCompound(expression, text);
         }
@@ -181,18 +189,20 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
 
     private bool WriteCompound(BoundExpression expression, StringBuilder text)
     {
+        bool isZoned = ZonedExpressions.Include(expression);
+        UsesTimeZone |= isZoned;
         switch (expression)
         {
             case BoundCall { Operator: { } sign, Arguments: [var left, var right] } call when NarrowArithmetic.IsChecked(call):
                 return WriteChecked(text.Append('('), left) && WriteChecked(text.Append($" {sign} "), right) && text.Append(')').Length > 0;
             case BoundCall { Operator: { } sign, Arguments.Count: 2 } call
-                when call.Function.Volatility == Volatility.Immutable || TrigramFunctions.IsTest(sign):
+                when call.Function.Volatility == Volatility.Immutable || TrigramFunctions.IsTest(sign) || isZoned:
                 return WriteAll(text, "(", $" {sign} ", ")", [.. call.Arguments]);
             case BoundCall { Function.Volatility: Volatility.Immutable, Operator: { } sign, Arguments.Count: 1 } call:
                 return WriteAll(text, $"({sign} ", "", ")", [.. call.Arguments]);
-            case BoundCall { Function.Volatility: Volatility.Immutable, Operator: null } call:
+            case BoundCall { Operator: null } call when call.Function.Volatility == Volatility.Immutable || isZoned:
                 return WriteAll(text, $"{Quote(call.Function.Name)}(", ", ", ")", [.. call.Arguments]);
-            case BoundCast { Cast.Volatility: Volatility.Immutable, TypeModifier: -1 } cast:
+            case BoundCast { TypeModifier: -1 } cast when cast.Cast.Volatility == Volatility.Immutable || isZoned:
                 return cast.IsExplicit && !cast.Type.IsArray ? WriteAll(text, "CAST(", "", $" AS {cast.Type.Name})", cast.Operand) : Write(cast.Operand, text);
             case BoundAggregate aggregate:
                 return WriteAggregate(aggregate, text);
@@ -202,9 +212,13 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
                 return WriteAll(text, "COALESCE(", ", ", ")", [.. coalesce.Operands]);
             case BoundGreatest greatest:
                 return WriteAll(text, greatest.IsLeast ? "LEAST(" : "GREATEST(", ", ", ")", [.. greatest.Operands]);
-            case BoundCase { Operand: null } choice:
-                text.Append("CASE");
-                return choice.Whens.All(when => WriteAll(text, " WHEN ", " THEN ", "", when.Condition, when.Result))
+            case BoundNullIf { Condition: BoundComparison equal } nullIf:
+                return WriteAll(text, "NULLIF(", ", ", ")", nullIf.Value, equal.Right);
+            case BoundCase choice:
+                return WriteAll(text, choice.Operand is null ? "CASE" : "CASE ", "", "", choice.Operand is null ? [] : [choice.Operand])
+                    && choice.Whens.All(when => WriteAll(
+                        text, " WHEN ", " THEN ", "",
+                        choice.Operand is not null && when.Condition is BoundComparison test ? test.Right : when.Condition, when.Result))
                     && (choice.Else is null || WriteAll(text, " ELSE ", "", "", choice.Else)) && text.Append(" END").Length > 0;
             default:
                 return false;

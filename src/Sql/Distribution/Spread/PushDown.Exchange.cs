@@ -105,8 +105,8 @@ internal sealed partial class PushDown
     /// <summary>A query with exchanges pays when at most half as many rows come home, or when the home would have to keep very many.</summary>
     /// <param name="top">The node whose rows come home.</param>
     private FragmentQuery? ExchangingQuery(PlanNode node, PlanNode top) =>
-        FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows, LeastExchanged) is { Gain: { } gain } query
-        && (top.Estimate.Rows * 2 <= gain.Rows || gain.KeptRows >= LeastExchanged * ManyToKeep) && !hasOlderMembers()
+        FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows, LeastExchanged) is { Gain: { } gain } query
+        && (top.Estimate.Rows * 2 <= gain.Rows || gain.KeptRows >= LeastExchanged * ManyToKeep) && allKnow(ClusterFeature.WorkAtOwners)
             ? query
             : null;
 }

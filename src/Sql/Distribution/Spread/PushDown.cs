@@ -8,8 +8,8 @@ namespace Picodata.Sql;
 /// result is that of the plan as it was. A plan stays right when a table comes home, or is spread further: it runs where there are rows.
 /// </summary>
 /// <param name="estimateRows">Rows of a space, roughly, wherever they are.</param>
-/// <param name="hasOlderMembers">True while a place may run an earlier version; asked only for statements over spread tables.</param>
-internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Func<bool> hasOlderMembers)
+/// <param name="allKnow">True for a feature that all members have; asked only for statements over spread tables.</param>
+internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Predicate<ClusterFeature> allKnow)
 {
     /// <summary>What EXPLAIN says of a node that goes to the place of its distribution key.</summary>
     public const string ByKey = "by the key";
@@ -53,7 +53,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         AggregateNode or DistinctNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
-            partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, hasOlderMembers), isOrdered),
+            partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),
         TopNNode top => TopN(top),
@@ -95,9 +95,9 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
-                ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers)
+                ? FragmentQuery.OfScan(scan, catalog, allKnow)
                 : null,
-        _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows) : null,
+        _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows) : null,
     };
 
     /// <summary>A query whose conditions are all answered elsewhere, with the outputs of a projection over its rows, or the rows as they are.</summary>

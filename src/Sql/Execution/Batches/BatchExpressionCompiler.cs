@@ -99,7 +99,7 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
     {
         BoundNot not => Test(not.Operand, !wanted),
         BoundAnd and => Joined(and.Operands, wanted, needsAll: wanted),
-        BoundOr or => Joined(or.Operands, wanted, needsAll: !wanted),
+        BoundOr either when RowSetEvaluator.PartsOf(either) is null => Joined(either.Operands, wanted, needsAll: !wanted),
         BoundIsNull test when test.Operand.Type.Kind != DatumKind.Record => new NullCondition(Value(test.Operand), test.Negated != wanted),
         BoundComparison { Left: var left, Right: var right } comparison when ComparisonCondition.CanCompare(left.Type.Kind) && left.Type.Kind == right.Type.Kind =>
             new ComparisonCondition(wanted ? comparison.Operator : Conditions.Opposite(comparison.Operator), Value(left), [Value(right)]),

@@ -135,7 +135,7 @@ internal sealed class ArrayMembershipEvaluator(Evaluator left, Evaluator array, 
 {
     private const int HashFrom = 16;
 
-    private sealed record Cached(DatumArray Array, ValueSet Set);
+    private sealed record Cached(DatumArray Array, ValueSet? Set);
 
     public override Truth Test(Datum[] row, ExecutionContext context)
     {
@@ -147,15 +147,19 @@ internal sealed class ArrayMembershipEvaluator(Evaluator left, Evaluator array, 
 
         DatumArray values = elements.AsArray;
         Datum value = left.Evaluate(row, context);
-        return values.Elements.Length < HashFrom ? Walk(value, values.Elements) : SetOf(values, context).Any(value);
+        return values.Elements.Length >= HashFrom && SetOf(values, context) is { } set ? set.Any(value) : Walk(value, values.Elements);
     }
 
-    private ValueSet SetOf(DatumArray values, ExecutionContext context)
+    /// <summary>Null unless the previous row had the same array. Hashing does not pay for one test.</summary>
+    private ValueSet? SetOf(DatumArray values, ExecutionContext context)
     {
         if (context.States[state] is not Cached cached || !ReferenceEquals(cached.Array, values))
         {
-            cached = new Cached(values, new ValueSet(values.Elements));
-            context.States[state] = cached;
+            context.States[state] = cached = new Cached(values, null);
+        }
+        else if (cached.Set is null)
+        {
+            context.States[state] = cached = new Cached(values, new ValueSet(values.Elements));
         }
 
         return cached.Set;

@@ -25,7 +25,7 @@ internal sealed class ExchangeRun(ExchangePlaces places, ExecutionContext contex
             MostRows = context.Motion.IsWished ? context.Motion.Max : 0,
         };
         Datum[] values = Array.ConvertAll(shape.Values, value => value.Evaluate([], context));
-        string sql = FragmentSettings.Attach(node.Query.Sql, context.Evaluation.Types);
+        string sql = FragmentSettings.Attach(node.Query.Sql, context.Evaluation.Types, node.Query.UsesTimeZone);
         var query = new Fragment(sql, [.. node.Query.Parameters.Select(parameter => parameter.Type)], values) { Brought = brought };
         IReadOnlyList<IndexCursor> senders = Run(query, output);
         held.AddRange(senders);

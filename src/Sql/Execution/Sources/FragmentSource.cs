@@ -13,6 +13,8 @@ internal sealed record FragmentShape(uint[] Spaces, int? Brought, string Sql, Ev
     public int? Exchange { get; init; }
 
     public Plans.FragmentKey? Key { get; init; }
+
+    public bool UsesTimeZone { get; init; }
 }
 
 /// <summary>Rows of a fragment at all places: the others work while this instance does its own part.</summary>
@@ -110,7 +112,8 @@ internal sealed class FragmentSource(FragmentShape shape, ExecutionContext conte
     private void Open()
     {
         Datum[] values = Array.ConvertAll(shape.Values, value => value.Evaluate([], context));
-        var query = new Fragment(FragmentSettings.Attach(shape.Sql, context.Evaluation.Types), shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] };
+        string sql = FragmentSettings.Attach(shape.Sql, context.Evaluation.Types, shape.UsesTimeZone);
+        var query = new Fragment(sql, shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] };
         if (shape.Exchange is { } exchange)
         {
             places = [.. ((ExchangeRun)context.States[exchange]!).Run(query).Select(cursor => new Place(cursor))];

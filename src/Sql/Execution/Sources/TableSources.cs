@@ -123,6 +123,7 @@ internal sealed class IndexScanSource : RowSource
     private readonly ExecutionContext context;
     private readonly NodeStatistics? statistics;
     private IEnumerator<KeyRange>? ranges;
+    private ListedKeys? listed;
     private IndexCursor? cursor;
     private bool done;
 
@@ -170,6 +171,9 @@ internal sealed class IndexScanSource : RowSource
     /// <summary>Null unless it reads these instead of the table.</summary>
     public FetchedRows? Fetched { get; init; }
 
+    /// <summary>False when the rows of one listed key must come in the reverse order of the index.</summary>
+    public bool ReadsKeysForward { get; init; }
+
     private bool HasPartner(ReadOnlySpan<byte> tuple)
     {
         if (Partners is not var (key, table))
@@ -201,7 +205,19 @@ internal sealed class IndexScanSource : RowSource
         }
         else
         {
-            ranges ??= range.Ranges(descending, context);
+            if (ranges is null)
+            {
+                ranges = range.Ranges(descending, context);
+                listed = range.IsList && ReadsKeysForward && Fetched is null && context.Spread?.Find(shape.SpaceId) is { } table
+                    && context.Spread.Transaction.CanLookUp(table) ? new ListedKeys(ranges, table, shape.IndexId, context) : null;
+            }
+
+            if (listed is not null)
+            {
+                done = (cursor = listed.OpenNext()) is null;
+                return !done;
+            }
+
             if (!ranges.MoveNext())
             {
                 done = true;

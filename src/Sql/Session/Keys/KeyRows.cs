@@ -24,7 +24,7 @@ internal sealed class KeyRows(
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
         (bool areMany, bool isSpread) = (all.Count > BriefKeys, spread.IsAnySpread(link.ParentHolders));
-        bool locksByKeys = areMany && isSpread && link.Indexes.ArePrimary && !transaction.HasOlderMembers();
+        bool locksByKeys = areMany && isSpread && link.Indexes.ArePrimary && transaction.AllMembersKnow(ClusterFeature.SharedKeyBatches);
         if (isSpread && !locksByKeys && all.Count > (direct is null ? BriefKeys : KeysWorthCuts) && !transaction.Storage!.KeepsView)
         {
             all = await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false);

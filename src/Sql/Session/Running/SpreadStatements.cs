@@ -212,7 +212,7 @@ internal sealed class SpreadStatements(
     }
 
     public PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog) =>
-        new PushDown(catalog, IsSpread, engine.Statistics.Whole.RowsOf, transaction.HasOlderMembers)
+        new PushDown(catalog, IsSpread, engine.Statistics.Whole.RowsOf, transaction.AllMembersKnow)
         {
             KnowDefinitions = catalog.Types.IsSameAs(engine.State.Catalog.Types)
                 && !HoldersOf(bound.AllAccesses).Any(table => FindAltered(table.SpaceId) is not null || IsDropped(table)),

@@ -37,6 +37,8 @@ public sealed class BatchedWriteTests
     [InlineData($"merge into s using (select i {Many}) m on id = i when matched and i % 2 = 0 then delete "
         + "when matched then update set v = -5 when not matched then insert values (i, 0)")]
     [InlineData($"merge into u using (select i {Many}) m on id = i when matched then delete")]
+    [InlineData("merge into s using (select i * (i % 2 * 2 - 1) from generate_series(1, 2000) i) m (i) on id = i "
+        + "when matched then delete when not matched then insert values (i, 0)")]
     [InlineData("select id from s order by id for update")]
     [InlineData("select id from r order by id for share")]
     [InlineData("select id from u order by id for key share")]
@@ -45,13 +47,15 @@ public sealed class BatchedWriteTests
     {
         await using SpreadTwins twins = await OpenAsync();
 
-        // Queued writes cost no round trip, and their number depends on timing.
+        // Queued updates and deletes cost no round trip, and their number depends on timing.
         Assert.InRange(await twins.CountCallsAsync(sql) - twins.Places.Calls.GetValueOrDefault("writes"), 1, 100);
         await twins.RunAsync(Contents);
     }
 
-    [Fact]
-    public async Task Writes_behind_an_unanswered_one_share_a_request()
+    [Theory]
+    [InlineData("update s set v = 0")]
+    [InlineData("delete from s")]
+    public async Task Writes_after_an_unanswered_one_share_a_request(string write)
     {
         await using SpreadPlaces places = await OpenPlacesAsync();
         await using SqlClient client = new(places.Bench.Session()), watcher = new(places.Bench.Session());
@@ -59,7 +63,7 @@ public sealed class BatchedWriteTests
         places.Silence = call => call == "writes" ? arrives.Task : Task.CompletedTask;
         places.Calls.Clear();
 
-        Task update = Task.Run(() => client.RunAsync("update s set v = 0 where id <= 60 returning nextval('ids')"));
+        Task update = Task.Run(() => client.RunAsync($"{write} where id <= 60 returning nextval('ids')"));
         await Peers.Poll.UntilAsync(async () => await watcher.RunAsync("select last_value from ids") == "(5059)", "all rows are queued");
         arrives.SetResult();
         await update;
@@ -82,6 +86,8 @@ public sealed class BatchedWriteTests
         "23505")]
     [InlineData("merge into s using (values (0), (5)) m (i) on id = i when not matched then insert values (5) "
         + "when matched then update set v = -1", "23505")]
+    [InlineData("merge into u using (values (0), (5)) m (i) on id = i when not matched then insert values (5, 0, 5) "
+        + "when matched then delete", "23505")]
     [InlineData("insert into r values (1, 0), (1001, 0), (2, 0) on conflict (id) do update set v = 0 returning id", "(1) (1001) (2)")]
     [InlineData("insert into s select nextval('ids') from generate_series(1, 3) on conflict do nothing "
         + "returning (select currval('ids') + 0 * id)", "(5000) (5001) (5002)")]
@@ -213,9 +219,25 @@ public sealed class BatchedWriteTests
         Assert.DoesNotContain("upsert", places.Calls.Keys);
     }
 
+    [Fact]
+    public async Task A_member_of_an_older_version_is_asked_for_many_parents_by_a_query()
+    {
+        await using SpreadPlaces places = await OpenPlacesAsync(isUpgraded: false);
+        await using var client = new SqlClient(places.Bench.Session());
+        places.Calls.Clear();
+
+        await client.RunAsync("insert into kid select i, i from generate_series(1, 900) i");
+        Assert.InRange(places.Calls.Values.Sum(), 1, 100);
+        await client.RunAsync("begin isolation level repeatable read");
+        await client.RunAsync("insert into kid select i, i from generate_series(901, 950) i; commit");
+
+        Assert.DoesNotContain("missing", places.Calls.Keys);
+        Assert.Equal("(950)", await client.RunAsync("select count(*) from kid"));
+    }
+
     private static async Task<SpreadPlaces> OpenPlacesAsync(bool isUpgraded = true)
     {
-        SpreadPlaces places = await SpreadPlaces.OpenAsync(3, TimeProvider.System);
+        SpreadPlaces places = await SpreadPlaces.OpenAsync(3, TimeProvider.System, version: isUpgraded ? null : "0.2.0");
         places.IsUpgraded = isUpgraded;
         await using var client = new SqlClient(places.Bench.Session());
         await client.RunAsync(Tables);
