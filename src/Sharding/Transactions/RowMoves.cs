@@ -17,6 +17,14 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
     /// <inheritdoc cref="IShardedTransaction.BringHome"/>
     public void BringHome(SpreadTable table)
     {
+        if (places.KeepsViews && !coordinator.Gate.IsUpgraded)
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported,
+                "while a member runs 0.2.0, a table that is spread over replicasets cannot be changed in REPEATABLE READ or SERIALIZABLE",
+                hint: "run it in READ COMMITTED");
+        }
+
         if (places.KeepsViews)
         {
             // The rows are read in the snapshot, so the snapshot must have the newest map and the newest rows.
