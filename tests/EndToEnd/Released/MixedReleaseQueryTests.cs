@@ -64,6 +64,8 @@ public sealed partial class MixedReleaseQueryTests
         "UPDATE event SET at = at + 500 WHERE id < 40 RETURNING *",
         "SELECT id FROM customer WHERE id < 20 FOR UPDATE SKIP LOCKED",
         "SAVEPOINT s; DELETE FROM sale; ROLLBACK TO s; UPDATE sale SET amount = 1 WHERE id < 50",
+        "SELECT s.id, v.price FROM sale s JOIN (VALUES (1, '5'::money), (2, '6'::money)) v (id, price) ON v.id = s.code",
+        "SELECT '1'::cid, id FROM sale ORDER BY amount, id LIMIT 3",
         "TRUNCATE sale",
         "ANALYZE sale",
         "CREATE TABLE copied AS SELECT * FROM sale WHERE id < 99; SELECT count(*) FROM copied",
@@ -111,6 +113,11 @@ public sealed partial class MixedReleaseQueryTests
                 string given = await TryAsync(mixed, level, sql);
                 differences += expected == given ? "" : $"{level}: {sql}\n  expected: {Start(expected)}\n  given: {Start(given)}\n";
             }
+        }
+
+        foreach (string index in (string[])["(sha224(name::bytea))", "(id) WHERE hashtext(name) > 0", "((name::macaddr))"])
+        {
+            Assert.Equal("ERROR 0A000", await AskAsync(mixed, $"CREATE INDEX ON customer {index}"));
         }
 
         foreach (string name in QueryCases.Names)

@@ -119,7 +119,7 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature ExportedSnapshots { get; } = new("exporting a snapshot of several replicasets", Releases.V030);
 
-    public static ClusterFeature FragmentFunctions { get; } = new("calling functions in a fragment", Releases.V030);
+    public static ClusterFeature LaterFunctions { get; } = new("a built-in function of this release", Releases.V030);
 
     public static ClusterFeature SharedKeyBatches { get; } = new("locking many parents by their keys", Releases.V030);
 

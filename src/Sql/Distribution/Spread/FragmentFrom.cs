@@ -244,7 +244,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     private PlacedRows? Bring(PlanNode node)
     {
         SqlType[] types = [.. node.Columns.Select(column => column.Type)];
-        if (!types.All(Fragment.CanCarry))
+        if (!types.All(text.CanCarry))
         {
             return null;
         }

@@ -24,6 +24,11 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
     /// <summary>True once an expression was written whose value depends on the session's time zone.</summary>
     public bool UsesTimeZone { get; private set; }
 
+    private bool HaveAllThisVersion => hasAllFunctions ??= allKnow(ClusterFeature.LaterFunctions);
+
+    /// <summary>True when all members can receive values of a type.</summary>
+    public bool CanCarry(SqlType type) => Fragment.CanCarry(type) && (!type.ComesLast || HaveAllThisVersion);
+
     /// <summary>Adds a table or brought rows; gives what columns are said by, and the text for FROM.</summary>
     public (BoundRange Range, string From) Add(Relation relation)
     {
@@ -92,7 +97,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
 
         int before = parameters.Count;
         var text = new StringBuilder();
-        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || (hasAllFunctions ??= allKnow(ClusterFeature.FragmentFunctions))) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
+        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || HaveAllThisVersion) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
         {
             return text.ToString();
         }
@@ -158,7 +163,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
                 return true;
             case var value when IsValue(value):
                 text.Append(Parameter(expression, expression.Type));
-                return Fragment.CanCarry(expression.Type);
+                return CanCarry(expression.Type);
             case BoundComparison { Left: BoundRow { Names: null } left, Right: BoundRow { Names: null } right } rows:
                 return WriteAll(text, "(ROW(", ", ", $") {Conditions.Sign(rows.Operator)} ", [.. left.Fields])
                     && WriteAll(text, "ROW(", ", ", "))", [.. right.Fields]);
