@@ -52,7 +52,8 @@ public sealed partial class MixedReleaseQueryTests
         "UPDATE sale SET code = -code WHERE id < 300",
         "UPDATE customer SET id = -id WHERE id < 60",
         "DELETE FROM customer WHERE id < 300",
-        "MERGE INTO customer USING generate_series(1950, 2050) i ON id = i WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (i)",
+        "MERGE INTO customer USING generate_series(1950, 2050) i ON id = i "
+            + "WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (i)",
         "SELECT id FROM customer WHERE lower(name) IN ('n5', 'n6', 'n7') OR id = 9",
         "SELECT count(*) FROM customer WHERE tags @> '{t3}'",
         "SELECT sum(id), count(DISTINCT name), string_agg(name, '' ORDER BY id) < 'n2', corr(id, total), max(tags) FROM customer",

@@ -74,7 +74,8 @@ internal static class IndexDefinitions
         if (expressions.All.Any(expression => ExpressionRewriter.Any(expression, IsNewInThisRelease)))
         {
             // Each member binds a table's indexes to plan any query over it.
-            MemberVersions.Require(context.Transaction, ClusterFeature.LaterFunctions with { Name = $"the expression of index \"{name}\"" });
+            MemberVersions.Require(
+                context.Transaction, ClusterFeature.LaterFunctions with { Name = $"the expression of index \"{name}\"" });
         }
 
         context.CheckFree(name);
