@@ -255,16 +255,19 @@ internal sealed class SessionPlans(
     /// <param name="isWide">The plan may read at other replicasets.</param>
     private StatisticsCache StatisticsOf(bool isWide) => isWide ? engine.Statistics.Whole : engine.Statistics;
 
-    private (Planner Planner, PlanNode Root) Plan(BoundStatement bound, bool isWide)
+    private (Planner Planner, PlanNode Root, PlannedSizes Sizes) Plan(BoundStatement bound, bool isWide)
     {
         StatisticsCache statistics = StatisticsOf(isWide);
+
+        // An owner's count may arrive while the planner works. Noted afterwards, it would keep a plan that was made for a guess.
+        var sizes = new PlannedSizes(statistics, TablesOf(bound));
         bool hasSpread = isWide && TablesOf(bound).Any(table => table.Holders.Append(table).Any(spread.IsSpread));
         var planner = new Planner(statistics.RowsOf, hasSpread ? spread : null)
         {
             Statistics = statistics.Of,
             IsForOwner = transaction.IsDirect,
         };
-        return (planner, planner.Plan(bound));
+        return (planner, planner.Plan(bound), sizes);
     }
 
     private CachedPlan MakePlan(
@@ -291,11 +294,11 @@ internal sealed class SessionPlans(
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         HomeObstacle? obstacle = null;
-        (Planner planner, PlanNode whole) = Plan(bound, isWide);
+        (Planner planner, PlanNode whole, PlannedSizes sizes) = Plan(bound, isWide);
         KeyedPlan? keyed = findsKeys ? KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle) : null;
         if (transaction.IsDirect && keyed is { IsWide: true })
         {
-            (planner, whole) = Plan(bound, isWide = true);
+            (planner, whole, sizes) = Plan(bound, isWide = true);
             keyed = KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle);
         }
 
@@ -326,7 +329,7 @@ internal sealed class SessionPlans(
             Obstacle = obstacle,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
-            Sizes = new PlannedSizes(StatisticsOf(isWide), TablesOf(bound)),
+            Sizes = sizes,
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }

@@ -26,10 +26,13 @@ internal sealed class HomeShards(Database database) : IShards
     /// <summary>Called while a statement is planned.</summary>
     public Action Planning { get; set; } = () => { };
 
+    public long RowsElsewhere { get; set; }
+
     public long EstimateRows(uint spaceId)
     {
+        long rows = RowsElsewhere;
         Planning();
-        return 0;
+        return rows;
     }
 
     public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => null;
