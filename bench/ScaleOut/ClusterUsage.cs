@@ -4,17 +4,17 @@ using Picodata.EndToEnd;
 namespace Picodata.Bench;
 
 /// <summary>What the instances of a cluster have used during some time.</summary>
-/// <param name="Processor">Seconds, for each instance.</param>
+/// <param name="Processor">Seconds, for each instance, without its <see cref="CompilerThread"/>.</param>
 /// <param name="Segments">TCP segments with data on the whole machine. Messages that are sent together count once.</param>
 internal sealed record ClusterUsage(TimeSpan Elapsed, Dictionary<InstanceProcess, double> Processor, double Segments)
 {
     public static async Task<ClusterUsage> MeasureAsync(InstanceProcess[] instances, Func<Task> work)
     {
-        Dictionary<InstanceProcess, TimeSpan> before = instances.ToDictionary(instance => instance, IdleRun.ProcessorTime);
+        Dictionary<InstanceProcess, TimeSpan> before = instances.ToDictionary(instance => instance, TimeOf);
         long segments = SentSegments();
         var watch = Stopwatch.StartNew();
         await work();
-        var processor = before.ToDictionary(old => old.Key, old => (IdleRun.ProcessorTime(old.Key) - old.Value).TotalSeconds);
+        var processor = before.ToDictionary(old => old.Key, old => (TimeOf(old.Key) - old.Value).TotalSeconds);
         return new ClusterUsage(watch.Elapsed, processor, SentSegments() - segments);
     }
 
@@ -25,6 +25,8 @@ internal sealed record ClusterUsage(TimeSpan Elapsed, Dictionary<InstanceProcess
         var processor = Processor.ToDictionary(used => used.Key, used => used.Value - (idle.Processor[used.Key] * scale));
         return new ClusterUsage(Elapsed, processor, Segments - (idle.Segments * scale));
     }
+
+    private static TimeSpan TimeOf(InstanceProcess instance) => IdleRun.ProcessorTime(instance) - CompilerThread.TimeOf(instance);
 
     private static long SentSegments()
     {

@@ -31,7 +31,8 @@ internal sealed class ScaleOutRun(string root, int seconds, string? only)
 
     public void Run()
     {
-        FixedCode.Run(MeasureAsync);
+        CompilerThread.KeepAlive();
+        MeasureAsync().GetAwaiter().GetResult();
         if (only is null)
         {
             model.Run();

@@ -15,6 +15,9 @@ internal sealed class SteadyLoad(Workload workload, InstanceProcess[] instances,
     /// <summary>A client has then run each kind of transaction three times, so its driver has prepared their statements.</summary>
     private const int WarmTransactions = 20;
 
+    /// <summary>An instance that compiles for less in a second of load has optimised its hot methods.</summary>
+    private static readonly TimeSpan LeastCompiling = TimeSpan.FromMilliseconds(30);
+
     public List<RoundCosts> Rounds { get; } = [];
 
     public long Transactions { get; private set; }
@@ -24,9 +27,12 @@ internal sealed class SteadyLoad(Workload workload, InstanceProcess[] instances,
 
     public async Task WarmUpAsync()
     {
-        while (clients.Any(client => client.Begun < WarmTransactions))
+        // The runtime pauses between its batches of methods, so one quiet second proves nothing.
+        for (int quiet = 0; quiet < 2 || clients.Any(client => client.Begun < WarmTransactions);)
         {
+            TimeSpan[] before = Array.ConvertAll(instances, CompilerThread.TimeOf);
             await RepeatAsync(seconds: 1);
+            quiet = instances.Zip(before).All(one => CompilerThread.TimeOf(one.First) - one.Second < LeastCompiling) ? quiet + 1 : 0;
         }
     }
 
