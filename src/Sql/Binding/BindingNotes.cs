@@ -9,6 +9,9 @@ internal sealed class BindingNotes
     /// <summary>Expressions before they are converted for their place: a quoted literal has the type <c>unknown</c>. A key of ORDER BY or GROUP BY that names an output is not here.</summary>
     public Dictionary<Expr, BoundExpression> Values { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>The names of the written calls that are not of stored functions. A constant may have taken such a call's place.</summary>
+    public List<string> BuiltInCalls { get; } = [];
+
     /// <summary>The written operators that are users' ones, with the types that their operands are brought to.</summary>
     public Dictionary<Expr, (StoredOperator Operator, IReadOnlyList<SqlType> Operands)> Operators { get; } =
         new(ReferenceEqualityComparer.Instance);

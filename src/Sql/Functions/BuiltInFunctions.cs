@@ -18,7 +18,7 @@ internal static class BuiltInFunctions
         TimeTzFunctions.Add(builder);
         ComparisonFunctions.Add(builder);
         MathFunctions.Add(builder);
-        OperatorFunctions.Add(builder);
+        builder.AddAll(FunctionOrigin.Added, OperatorFunctions.Add);
         DateTimeFunctions.Add(builder);
         DateTimeParts.Add(builder);
         FormattingFunctions.Add(builder);

@@ -9,16 +9,13 @@ internal sealed class FunctionBuilder
 
     internal IReadOnlyList<FunctionDef> Functions => functions;
 
-    /// <summary>Has only the functions that <see cref="AddAll"/> has added.</summary>
-    internal Dictionary<FunctionDef, FunctionOrigin> Origins { get; } = [];
-
     internal void Add(FunctionDef function) => functions.Add(function);
 
     internal void AddAll(FunctionOrigin origin, params Action<FunctionBuilder>[] lists)
     {
         int first = functions.Count;
         Array.ForEach(lists, list => list(this));
-        functions[first..].ForEach(function => Origins[function] = origin);
+        functions[first..].ForEach(function => function.Origin = origin);
     }
 
     internal void Unary(string name, SqlType argument, SqlType result, Func<Datum, Datum> body) =>

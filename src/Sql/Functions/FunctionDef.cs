@@ -58,6 +58,9 @@ public sealed class FunctionDef
 
     public FunctionKind Kind { get; init; }
 
+    /// <summary>Set before the function is registered.</summary>
+    internal FunctionOrigin Origin { get; set; }
+
     /// <summary>Types of the fixed parameters; may be polymorphic (anyelement, anyarray, anycompatible, any).</summary>
     public required IReadOnlyList<SqlType> Parameters { get; init; }
 

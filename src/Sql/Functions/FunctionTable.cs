@@ -23,20 +23,17 @@ public sealed class FunctionTable
 
     private static FunctionTable MakeBuiltIn()
     {
-        FunctionBuilder builder = BuiltInFunctions.Make();
-        var table = new FunctionTable { Origins = builder.Origins };
-        table.AddAll(builder.Functions);
+        var table = new FunctionTable();
+        table.AddAll(BuiltInFunctions.Make().Functions);
         return table;
     }
-
-    private Dictionary<FunctionDef, FunctionOrigin> Origins { get; init; } = [];
 
     /// <summary>The functions about the instance, its sessions and its catalog. Set before the first session opens.</summary>
     internal HashSet<FunctionDef> OfCatalog { get; set; } = [];
 
     /// <summary>The earliest origin among the functions of a name.</summary>
     internal FunctionOrigin OriginOf(string name) =>
-        Named(name).Select(function => Origins.GetValueOrDefault(function)).DefaultIfEmpty().Min();
+        Named(name).Select(function => function.Origin).DefaultIfEmpty().Min();
 
     /// <summary>Adds a function. Thread-safe; 42723 when the name has these parameter types already.</summary>
     public void Register(FunctionDef function) => AddAll([function]);

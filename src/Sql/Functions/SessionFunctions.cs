@@ -35,12 +35,15 @@ internal static class SessionFunctions
         foreach (string name in new[] { "txid_current", "pg_current_xact_id" })
         {
             builder.Scalar(name, [], SqlType.Int8, (_, context) => Datum.Int(Session(context).TransactionId), Volatility.Stable);
-            builder.Scalar(
-                name + "_if_assigned", [], SqlType.Int8,
-                (_, context) => Session(context).NeedsTransactionId ? Datum.Int(Session(context).TransactionId) : Datum.Null,
-                Volatility.Stable);
         }
+
+        AddIfAssigned(builder, "txid_current");
+        builder.AddAll(FunctionOrigin.Added, later => AddIfAssigned(later, "pg_current_xact_id"));
     }
+
+    private static void AddIfAssigned(FunctionBuilder builder, string name) => builder.Scalar(
+        name + "_if_assigned", [], SqlType.Int8,
+        (_, context) => Session(context).NeedsTransactionId ? Datum.Int(Session(context).TransactionId) : Datum.Null, Volatility.Stable);
 
     private static ISessionFacts Session(EvaluationContext context) => context.Session ?? throw Unavailable("session");
 

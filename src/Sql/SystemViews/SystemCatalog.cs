@@ -18,15 +18,14 @@ public static class SystemCatalog
         RecoveryRows.Register();
         InstanceFunctions.Register();
         MonitoringRows.Register();
-        StatementRows.Register();
+        FunctionRegistration.AddAll(Functions.FunctionOrigin.Extension, StatementRows.Register);
         TableScript.Register();
         TypeScript.Register();
         PolicyRows.Register();
         RoutineRows.Register();
         AccessLists.Register();
         DumpFunctions.Register();
-        KeyPrimaryFunction.Register();
-        InformationSchemaFunctions.Register();
+        FunctionRegistration.AddAll(Functions.FunctionOrigin.Added, KeyPrimaryFunction.Register, InformationSchemaFunctions.Register);
         FunctionRegistration.Finish();
         return true;
     });

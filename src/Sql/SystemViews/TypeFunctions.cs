@@ -20,6 +20,9 @@ internal static class TypeFunctions
                 Parameters = [.. arguments.Select(argument => SqlType.ByOid(argument) ?? SqlType.Any)],
                 Result = SqlType.ByOid(result) ?? SqlType.Any,
                 Volatility = Volatility.Immutable,
+                Origin = arguments.Append(result).Any(type => SqlType.ByOid(type) is { ComesLast: true })
+                    ? FunctionOrigin.Added
+                    : FunctionOrigin.Released,
                 Factory = (types, _) => name.EndsWith("send", StringComparison.Ordinal)
                     ? Send(Types.TypeCodec.For(types[0]))
                     : (_, _) => throw new DbException(SqlStates.FeatureNotSupported, $"function {name} cannot be called from SQL"),

@@ -27,6 +27,7 @@ internal static class CallBinder
         }
 
         BuiltInSchema.Check(frame.Context.Catalog, x.Name.Schema, name, x.Position);
+        frame.Context.Notes?.BuiltInCalls.Add(name);
         x = NamedParameters.Arrange(x);
         if ((x is { Name.Schema: null, Over: null, IsVariadic: false } || JsonRecordBinder.MakesRowsOfJson(x))
             && SpecialFormBinder.TryBind(x, name, frame) is { } form)

@@ -114,6 +114,7 @@ internal sealed class DdlRunner(
 
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
+        UpgradeTexts? texts = UpgradeTexts.Before(context);
         string tag;
         try
         {
@@ -142,6 +143,7 @@ internal sealed class DdlRunner(
         }
 
         bool isShared = current.WriteCount > written && !TemporaryChange.Is(statement, context, before);
+        (isShared ? texts : null)?.CheckNew(context);
         transaction.EndStatement();
         transaction.MarkDdl(context.AuditedChanges, isShared);
         return tag;

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Deparsing;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
@@ -71,13 +70,6 @@ internal static class IndexDefinitions
         }
 
         MemberVersions.Require(context.Transaction, ClusterFeature.IndexDefinitions);
-        if (expressions.All.Any(expression => ExpressionRewriter.Any(expression, IsNewInThisRelease)))
-        {
-            // Each member binds a table's indexes to plan any query over it.
-            MemberVersions.Require(
-                context.Transaction, ClusterFeature.LaterFunctions with { Name = $"the expression of index \"{name}\"" });
-        }
-
         context.CheckFree(name);
         if (isUnique)
         {
@@ -87,10 +79,6 @@ internal static class IndexDefinitions
         parts = KeyFields.Add(context, table, definition, expressions, PartitionIndexes.OwnerOf(context.Catalog, table, name));
         return IndexDdl.Add(context, context.Catalog.FindTableBySpace(table.SpaceId)!, name, isUnique, parts, clauses, definition);
     }
-
-    private static bool IsNewInThisRelease(BoundExpression node) => node.Type.ComesLast
-        || (node is BoundCall { Function: { Definition.Stored: null } function }
-            && FunctionTable.BuiltIn.OriginOf(function.Name) != FunctionOrigin.Released);
 
     /// <summary>Makes an index again that was dropped for a column's new type.</summary>
     public static void Restore(DdlContext context, TableDef table, TableIndex index)

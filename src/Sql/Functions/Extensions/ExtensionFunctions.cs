@@ -13,8 +13,8 @@ internal static class ExtensionFunctions
     ];
 
     /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
-    public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
-        || FunctionTable.BuiltIn.OriginOf(name) == FunctionOrigin.Extension;
+    public static bool HasName(string name) =>
+        name is "gen_random_uuid" || FunctionTable.BuiltIn.OriginOf(name) == FunctionOrigin.Extension;
 
     public static bool Lacks(string name) => Missing.Contains(name);
 
@@ -24,20 +24,12 @@ internal static class ExtensionFunctions
         HstoreFunctions.Add, LtreeFunctions.Add, IntArrayFunctions.Add, FuzzyMatchFunctions.Add, Unaccent.Add, NormalRandom.Add);
 
     /// <inheritdoc cref="Add"/>
-    public static void AddOperators(FunctionBuilder builder)
-    {
-        TrigramFunctions.AddOperators(builder);
-        CitextFunctions.AddOperators(builder);
-        HstoreFunctions.AddOperators(builder);
-        LtreeFunctions.AddOperators(builder);
-        IntArrayFunctions.AddOperators(builder);
-    }
+    public static void AddOperators(FunctionBuilder builder) => builder.AddAll(
+        FunctionOrigin.Extension, TrigramFunctions.AddOperators, CitextFunctions.AddOperators, HstoreFunctions.AddOperators,
+        LtreeFunctions.AddOperators, IntArrayFunctions.AddOperators);
 
-    public static void AddPrefix(FunctionBuilder builder)
-    {
-        HstoreFunctions.AddPrefix(builder);
-        IntArrayFunctions.AddPrefix(builder);
-    }
+    public static void AddPrefix(FunctionBuilder builder) =>
+        builder.AddAll(FunctionOrigin.Extension, HstoreFunctions.AddPrefix, IntArrayFunctions.AddPrefix);
 
     public static IEnumerable<Cast> Casts() => CitextFunctions.Casts().Concat(HstoreFunctions.Casts());
 

@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
@@ -75,5 +77,64 @@ public sealed class LaterBuiltInTests
         DbException error = await Assert.ThrowsAsync<DbException>(() => server.RunAsync(sql));
         Assert.Equal(SqlStates.FeatureNotSupported, error.SqlState);
         Assert.Contains("0.3.0", error.Message + error.Hint + error.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("create index on t ((sha224(s::bytea)))", "function sha224 in index t_sha224_idx")]
+    [InlineData("create index concurrently i on t (a) where hashtext(s) > 0", "function hashtext in index i")]
+    [InlineData("create view v as select hashtext('constant')", "function hashtext in view v")]
+    [InlineData("create view v as select * from normal_rand(3, 0, 1)", "function normal_rand in view v")]
+    [InlineData("create view v as select a from t where exists (select where s::macaddr is null)", "type macaddr in view v")]
+    [InlineData("create view v as select s % 'word' as near from t", "operator % in view v")]
+    [InlineData("create or replace view seen as select int4pl(a, 1) as a from t", "function int4pl in view seen")]
+    [InlineData("alter table t add constraint c check (levenshtein(s, 'x') > 0)", "function levenshtein in constraint c on table t")]
+    [InlineData("alter table t alter s set default gen_salt('bf')", "function gen_salt in default value for column s of table t")]
+    [InlineData("alter table t add g text generated always as (soundex(s)) stored", "function soundex in column g of table t")]
+    [InlineData("create policy p on t using (hashint4(a) > 0)", "function hashint4 in policy p on table t")]
+    [InlineData("create domain d as text constraint c check (hashtext(value) > 0)", "function hashtext in constraint c of type d")]
+    public async Task A_stored_text_has_nothing_that_an_older_member_lacks(string sql, string part)
+    {
+        const string setUp = "create table t (a int primary key, s text); create view seen as select a from t";
+        await using SqlServer mixed = await SqlServer.StartAsync(version: "0.2.0"), upgraded = await SqlServer.StartAsync();
+        await mixed.RunAsync(setUp);
+        await upgraded.RunAsync(setUp);
+
+        DbException error = await Assert.ThrowsAsync<DbException>(() => mixed.RunAsync(sql));
+
+        Assert.Equal(SqlStates.FeatureNotSupported, error.SqlState);
+        Assert.StartsWith($"{part} needs all instances to run version 0.3.0", error.Message);
+        await upgraded.RunAsync(sql);
+    }
+
+    [Fact]
+    public async Task A_cluster_with_an_older_member_stores_texts_with_released_and_stored_functions()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(version: "0.2.0");
+        await using SqlClient client = server.Connect();
+
+        await client.RunAsync("""
+            create function textcat(text, text) returns text language sql immutable as $$select $2 || $1$$;
+            create table t (a int primary key check (a % 2 = 1), s text default upper('x'));
+            create view v as select textcat(s, 'y') as joined from t;
+            create temporary view own as select hashtext(s) from t;
+            insert into t (a) values (1)
+            """);
+
+        Assert.Equal("(yX)", await client.RunAsync("select joined from v"));
+    }
+
+    /// <summary>The file has the names in pg_proc of 0.2.0. An unmarked later function would hide a user's own one.</summary>
+    [Fact]
+    public async Task Each_function_that_the_last_release_lacked_is_marked()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        string[] released = File.ReadAllText(Reference.SqlReference.Beside("functions-0.2.0.txt")).Split();
+
+        IEnumerable<string> unmarked = FunctionTable.BuiltIn.All.Where(function => function.Origin == FunctionOrigin.Released)
+            .Select(function => function.Name).Except(released);
+
+        // Nobody can call the input and output functions of polymorphic types.
+        string[] others = [.. unmarked.Where(name => !Regex.IsMatch(name, "^any.*_(in|out)$"))];
+        Assert.True(others is [], string.Join(' ', others));
     }
 }

@@ -213,15 +213,7 @@ internal static class FunctionChanges
     private static bool Calls(DdlContext context, StoredText text, StoredFunction function)
     {
         Binder binder = context.BinderOfTexts();
-        try
-        {
-            text.Bind(binder);
-        }
-        catch (DbException error) when (error.SqlState != SqlStates.QueryCanceled)
-        {
-            // what it has come to so far counts
-        }
-
+        text.TryBind(binder);
         return binder.Uses.Called.Concat(binder.Uses.Notations).Any(called => called.Id == function.Id);
     }
 

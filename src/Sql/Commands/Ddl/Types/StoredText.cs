@@ -26,15 +26,20 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
     public TypeUses? Uses(DdlContext context)
     {
         var uses = new TypeUses();
-        Binder binder = context.BinderOfTexts(new BindOptions { TypeUses = uses });
+        return TryBind(context.BinderOfTexts(new BindOptions { TypeUses = uses })) ? uses : null;
+    }
+
+    /// <summary>False when it cannot be bound. The binder has then noted what it has met before the error.</summary>
+    public bool TryBind(Binder binder)
+    {
         try
         {
             Bind(binder);
-            return uses;
+            return true;
         }
         catch (DbException error) when (error.SqlState != SqlStates.QueryCanceled)
         {
-            return null;
+            return false;
         }
     }
 
