@@ -176,7 +176,21 @@ public sealed partial class SqlSession
         {
             login.Recognize();
             await runner.EnterAsync(own);
-            await ExecuteAsync(own, maxRows <= 0 ? int.MaxValue : maxRows, output).ConfigureAwait(false);
+            PlannedStatement planned = own.Statement.Planned;
+            control.CheckNotFailed(planned.Statement);
+            bool wasDone = own.State == PortalState.Done;
+            bool startsPlan = own.State == PortalState.New && StatementKinds.IsData(planned.Statement);
+            if (startsPlan)
+            {
+                own.State = PortalState.Running;
+                portals.Attach(own, await runner.StartAsync(planned, own.Parameters));
+            }
+
+            if (startsPlan || !await TryAnswerAsync(own, output).ConfigureAwait(false))
+            {
+                await runner.SendRowsAsync(own, maxRows <= 0 ? int.MaxValue : maxRows, output, wasDone).ConfigureAwait(false);
+            }
+
             notices.SendTo(output);
             await transaction.WaitShownAsync(CancellationToken.None).ConfigureAwait(false);
         }
@@ -191,68 +205,54 @@ public sealed partial class SqlSession
         }
     }
 
-    private async ValueTask ExecuteAsync(Portal portal, int maxRows, ISessionOutput output)
-    {
-        Statement statement = portal.Statement.Planned.Statement;
-        if (statement is EmptyStatement)
-        {
-            output.EmptyQuery();
-            return;
-        }
-
-        control.CheckNotFailed(statement);
-        bool wasDone = portal.State == PortalState.Done;
-        if (portal.State == PortalState.New)
-        {
-            if (statement is CopyStatement copy)
-            {
-                portal.State = PortalState.Done;
-                transaction.IsAlone = false;
-                string tag = await (await CommandsFor(copy)).Copy.RunAsync(copy, output).ConfigureAwait(false);
-                clock.Complete(portal.Statement.NameInStatistics(tag), tag);
-                notices.SendTo(output);
-                output.CommandComplete(tag);
-                return;
-            }
-
-            await StartPortalAsync(portal).ConfigureAwait(false);
-        }
-        else if (wasDone && portal.Columns is null)
-        {
-            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"portal \"{portal.Name}\" cannot be run");
-        }
-
-        await runner.SendRowsAsync(portal, maxRows, output, wasDone).ConfigureAwait(false);
-    }
-
-    private async ValueTask StartPortalAsync(Portal portal)
+    /// <summary>Runs the command of a new portal. Returns false when the portal's rows and tag have yet to be sent.</summary>
+    private async ValueTask<bool> TryAnswerAsync(Portal portal, ISessionOutput output)
     {
         PlannedStatement planned = portal.Statement.Planned;
+        if (planned.Statement is EmptyStatement)
+        {
+            output.EmptyQuery();
+            return true;
+        }
+
+        if (portal.State != PortalState.New)
+        {
+            return portal is { State: PortalState.Done, Columns: null }
+                ? throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"portal \"{portal.Name}\" cannot be run")
+                : false;
+        }
+
+        if (planned.Statement is CopyStatement copy)
+        {
+            portal.State = PortalState.Done;
+            transaction.IsAlone = false;
+            string tag = await (await CommandsFor(copy)).Copy.RunAsync(copy, output).ConfigureAwait(false);
+            clock.Complete(portal.Statement.NameInStatistics(tag), tag);
+            notices.SendTo(output);
+            output.CommandComplete(tag);
+            return true;
+        }
+
         portal.State = PortalState.Running;
         if (planned.Statement is DeclareCursorStatement declare)
         {
             transaction.IsAlone = true;
             portal.Tag = await (await CommandsFor(declare)).Cursors.DeclareAsync(
                 declare, portal.Statement.Text, [.. portal.Statement.ParameterTypes], portal.Parameters).ConfigureAwait(false);
-            return;
+            return false;
         }
 
-        if (!StatementKinds.IsData(planned.Statement))
-        {
-            transaction.IsAlone = transaction.Storage is null && !transaction.InBlock;
-            control.IsLast = true;
-            UtilityResult result = portal.Statement.Block is not null
-                ? await (await CommandsFor(planned.Statement)).Blocks.RunAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
-                : planned.Arguments is not null
-                    ? await (await CommandsFor(planned.Statement)).Calls.CallStoredAsync(planned, portal.Parameters, portal.Statement)
-                        .ConfigureAwait(false)
-                    : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
-            portal.Tag = result.Tag;
-            portals.KeepRows(portal, result.Columns is null ? null : result.Rows);
-            return;
-        }
-
-        portals.Attach(portal, await runner.StartAsync(planned, portal.Parameters));
+        transaction.IsAlone = transaction.Storage is null && !transaction.InBlock;
+        control.IsLast = true;
+        UtilityResult result = portal.Statement.Block is not null
+            ? await (await CommandsFor(planned.Statement)).Blocks.RunAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
+            : planned.Arguments is not null
+                ? await (await CommandsFor(planned.Statement)).Calls.CallStoredAsync(planned, portal.Parameters, portal.Statement)
+                    .ConfigureAwait(false)
+                : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
+        portal.Tag = result.Tag;
+        portals.KeepRows(portal, result.Columns is null ? null : result.Rows);
+        return false;
     }
 
     private bool HasWorkAtSync => !transaction.InBlock && control.HasDeferredWork;

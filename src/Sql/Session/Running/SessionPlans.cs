@@ -50,38 +50,11 @@ internal sealed class SessionPlans(
     /// <summary>The statement's plan for the present catalog.</summary>
     public CachedPlan PlanOf(PlannedStatement planned)
     {
-        StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale()
-            && kept.Settings.Rules == settings.Types.Rules)
-        {
-            return kept;
-        }
-
-        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Settings.Literals.AreThoseOf(settings.Types)
-            && old.HasSameRelationsIn(catalog))
-        {
-            return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
-        }
-
-        string? key = transaction.HasDdl ? null : planned.CacheKey;
-        if (key is not null && Cache.Find(key, catalog, rights.Reader) is { } found && !ReferenceEquals(found, planned.Plan)
-            && !found.HasOldStatistics)
-        {
-            counts.Count(SqlEvent.PlanFound);
-            return planned.Plan = found;
-        }
-
-        CachedPlan plan = planned.IsOfKey || planned.Variables is not null
-            ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
-            : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
-        planned.Plan = plan;
-        if (key is not null && !plan.IsOfMoment)
-        {
-            Cache.Add(key, plan);
-        }
-
-        return plan;
+        return planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && (kept.Reader is null || kept.IsFor(rights.Reader))
+            && !kept.IsStale() && kept.Settings.Rules == settings.Types.Rules
+                ? kept
+                : FindOrMake(planned, catalog);
     }
 
     public CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog) =>
@@ -182,6 +155,35 @@ internal sealed class SessionPlans(
 
     /// <summary>Counts a use of a cached plan, for monitoring.</summary>
     public void CountFound() => counts.Count(SqlEvent.PlanFound);
+
+    private CachedPlan FindOrMake(PlannedStatement planned, CatalogState catalog)
+    {
+        StackGuard.Check();
+        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Settings.Literals.AreThoseOf(settings.Types)
+            && old.HasSameRelationsIn(catalog))
+        {
+            return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
+        }
+
+        string? key = transaction.HasDdl ? null : planned.CacheKey;
+        if (key is not null && Cache.Find(key, catalog, rights.Reader) is { } found && !ReferenceEquals(found, planned.Plan)
+            && !found.HasOldStatistics)
+        {
+            counts.Count(SqlEvent.PlanFound);
+            return planned.Plan = found;
+        }
+
+        CachedPlan plan = planned.IsOfKey || planned.Variables is not null
+            ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
+            : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
+        planned.Plan = plan;
+        if (key is not null && !plan.IsOfMoment)
+        {
+            Cache.Add(key, plan);
+        }
+
+        return plan;
+    }
 
     /// <summary>
     /// As in PostgreSQL, a SET after PREPARE affects the literals only when the statement's own relations change. Such a plan is not

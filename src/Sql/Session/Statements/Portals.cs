@@ -139,7 +139,7 @@ internal sealed class Portals(
     /// </summary>
     public void CloseSince(long stamp)
     {
-        foreach (Portal portal in byName.Values.ToArray())
+        foreach (Portal portal in byName.Values)
         {
             if (portal.Stamp >= stamp || (frame.Call is null && portal is { State: PortalState.Running, Kept: null }))
             {
