@@ -31,10 +31,12 @@ internal static unsafe partial class Epoll
     /// <summary>Watches a socket no more.</summary>
     public static void Forget(int set, int socket) => Checked(epoll_ctl(set, Delete, socket, null), "epoll_ctl");
 
-    /// <summary>Waits for one event, whose memory the caller gives.</summary>
-    public static (uint Events, long Number) Wait(int set, byte* place)
+    /// <summary>Takes events into memory that the caller gives. Returns their number.</summary>
+    /// <param name="sleeps">It waits for the first one.</param>
+    public static int Wait(int set, byte* events, int most, bool sleeps)
     {
-        while (epoll_wait(set, place, 1, -1) != 1)
+        int count;
+        while ((count = epoll_wait(set, events, most, sleeps ? -1 : 0)) < 0)
         {
             if (Marshal.GetLastPInvokeError() != Posix.Interrupted)
             {
@@ -42,6 +44,13 @@ internal static unsafe partial class Epoll
             }
         }
 
+        return count;
+    }
+
+    /// <summary>One of the events that <see cref="Wait"/> has taken.</summary>
+    public static (uint Events, long Number) EventAt(byte* events, int index)
+    {
+        byte* place = events + (index * (DataAt + sizeof(long)));
         return (*(uint*)place, *(long*)(place + DataAt));
     }
 

@@ -3,9 +3,11 @@
 // Most statements take less time than it takes to wake another thread. So a session runs where its bytes arrive, and
 // leaves for the pool before anything that is not brief. That is for speed. These invariants do not depend on it:
 //
-// 1. Nothing that is ready waits while a polling thread is free. Each takes one event at a time, from a set that all share.
+// 1. Nothing that is ready waits for a held thread. All share one set. A thread takes several events at once only while all others are
+//    busy, and leaves the further ones in a queue that all share too.
 // 2. The relief rule: a thread that is at the same event when the watch looks again is relieved. Another one polls in its place.
 // 3. Only clients' sockets are here, and the streams that carry their statements to other instances. Heartbeats, Raft and the log's way to replicas use the runtime's sockets and the pool.
+// 4. Work that was put off runs before any polling thread sleeps or ends, and after a few events at the latest.
 using System.Collections.Concurrent;
 using Picodata.Core;
 
@@ -30,6 +32,18 @@ internal sealed unsafe class SocketPoll
     /// <summary>More threads would only wait for each other at the engine's gate.</summary>
     private const int MostThreads = 16;
 
+    /// <summary>A thread runs the work that was put off after so many events, although more are ready.</summary>
+    private const int MostEventsFirst = 8;
+
+    /// <summary>Events that one call of the system gives at most.</summary>
+    private const int MostTaken = 8;
+
+    /// <summary>Null on all but polling threads.</summary>
+    [ThreadStatic]
+    private static Turn? current;
+
+    private readonly ConcurrentQueue<Action> putOff = new();
+    private readonly ConcurrentQueue<(uint Events, long Number)> taken = new();
     private readonly int set = Epoll.Create();
     private readonly ConcurrentDictionary<long, IPolledSocket> connections = new();
     private readonly Turn[] turns = new Turn[Math.Min(Environment.ProcessorCount, MostThreads)];
@@ -37,6 +51,9 @@ internal sealed unsafe class SocketPoll
     private readonly AutoResetEvent awake = new(false);
     private long lastNumber;
     private int isWatchAsleep;
+
+    /// <summary>The threads that are asking the system for events.</summary>
+    private int asking;
 
     private SocketPoll()
     {
@@ -49,6 +66,12 @@ internal sealed unsafe class SocketPoll
     }
 
     public static SocketPoll Shared { get; } = new();
+
+    /// <summary>True on a polling thread that has not been relieved.</summary>
+    public static bool MayPutOff => current is { IsOver: false };
+
+    /// <summary>Runs brief work when no more events are ready. Only a thread that <see cref="MayPutOff"/> may call this.</summary>
+    public void PutOff(Action work) => putOff.Enqueue(work);
 
     /// <summary>A number that no other connection has had.</summary>
     public long NextNumber() => Interlocked.Increment(ref lastNumber);
@@ -83,22 +106,68 @@ internal sealed unsafe class SocketPoll
     private void Poll(Turn turn)
     {
         PollingThread.Enter();
-        byte* place = stackalloc byte[Epoll.EventSize];
-        while (!turn.IsOver)
+        byte* place = stackalloc byte[MostTaken * Epoll.EventSize];
+        current = turn;
+        for (int eventsFirst = 0; !turn.IsOver;)
         {
-            (uint events, long number) = Epoll.Wait(set, place);
+            eventsFirst = putOff.IsEmpty ? 0 : eventsFirst + 1;
+            if (eventsFirst > MostEventsFirst || Take(turn, place, sleeps: eventsFirst == 0) is not { } next)
+            {
+                RunPutOff();
+                eventsFirst = 0;
+                continue;
+            }
+
             Interlocked.Increment(ref turn.Steps);
             if (Volatile.Read(ref isWatchAsleep) != 0 && Interlocked.Exchange(ref isWatchAsleep, 0) != 0)
             {
                 awake.Set();
             }
 
-            if (connections.TryGetValue(number, out IPolledSocket? connection))
-            {
-                connection.Tell(events);
-            }
-
+            Tell(next);
             Interlocked.Increment(ref turn.Steps);
+        }
+
+        RunPutOff();
+    }
+
+    /// <summary>Null when no event is ready.</summary>
+    private (uint Events, long Number)? Take(Turn turn, byte* place, bool sleeps)
+    {
+        if (taken.TryDequeue(out (uint, long) earlier))
+        {
+            return earlier;
+        }
+
+        int count = Epoll.Wait(set, place, most: Interlocked.Increment(ref asking) == 1 ? MostTaken : 1, sleeps);
+        Interlocked.Decrement(ref asking);
+        for (int i = 1; i < count; i++)
+        {
+            taken.Enqueue(Epoll.EventAt(place, i));
+        }
+
+        // The successor of this thread may be asleep already.
+        while (turn.IsOver && taken.TryDequeue(out (uint, long) left))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(Tell, left, preferLocal: false);
+        }
+
+        return count == 0 ? null : Epoll.EventAt(place, 0);
+    }
+
+    private void Tell((uint Events, long Number) ready)
+    {
+        if (connections.TryGetValue(ready.Number, out IPolledSocket? connection))
+        {
+            connection.Tell(ready.Events);
+        }
+    }
+
+    private void RunPutOff()
+    {
+        while (putOff.TryDequeue(out Action? work))
+        {
+            work();
         }
     }
 
@@ -146,10 +215,8 @@ internal sealed unsafe class SocketPoll
     /// <summary>If the system gives no more threads, the held one takes the next turn when it is free.</summary>
     private void Relieve(int place)
     {
-        var next = new Turn();
-        Begin(next);
         turns[place].IsOver = true;
-        turns[place] = next;
+        Begin(turns[place] = new Turn());
     }
 
     /// <summary>One thread's time as a polling thread.</summary>

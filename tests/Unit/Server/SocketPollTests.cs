@@ -155,6 +155,54 @@ public sealed class SocketPollTests : IAsyncLifetime
         await Assert.ThrowsAsync<ConnectionAbortedException>(() => reading.WaitAsync(Limit));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Frames_of_a_polling_thread_leave_after_its_event_or_when_it_is_held(bool isHeld)
+    {
+        using var release = new ManualResetEventSlim(!isHeld);
+        var line = new NotedWrites();
+        var frames = new DirectFrames(line);
+        (Stream client, ConnectionContext connection) = await ConnectAsync();
+        async Task<bool> ServeAsync()
+        {
+            await connection.Transport.Input.ReadAsync().ConfigureAwait(false);
+            frames.Write(DirectFrame.Ping, 1);
+            frames.Write(DirectFrame.Ping, 2);
+
+            // A thread that the system has paused may have been relieved already.
+            frames.SendSoon();
+            bool isEarly = line.HasWritten(Environment.CurrentManagedThreadId) && SocketPoll.MayPutOff;
+            release.Wait();
+            return isEarly;
+        }
+
+        Task<bool> serving = ServeAsync();
+        await client.WriteAsync(new byte[1]);
+        try
+        {
+            Assert.Equal(2 * 13, await line.First.WaitAsync(Limit));
+        }
+        finally
+        {
+            release.Set();
+        }
+
+        Assert.False(await serving.WaitAsync(Limit));
+    }
+
+    [Fact]
+    public void Frames_of_other_threads_leave_at_once()
+    {
+        var line = new NotedWrites();
+        var frames = new DirectFrames(line);
+
+        frames.Write(DirectFrame.Ping);
+        frames.SendSoon();
+
+        Assert.True(line.HasWritten(Environment.CurrentManagedThreadId));
+    }
+
     /// <summary>As a session that runs into something that waits, on the thread that told it of its bytes.</summary>
     private static async Task HoldAsync(PipeReader input, TaskCompletionSource holds, ManualResetEventSlim release)
     {
@@ -192,5 +240,23 @@ public sealed class SocketPollTests : IAsyncLifetime
         ConnectionContext connection = (await accepting)!;
         served.Add(connection);
         return (client.GetStream(), connection);
+    }
+
+    private sealed class NotedWrites : MemoryStream
+    {
+        private readonly TaskCompletionSource<int> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private volatile int thread;
+
+        /// <summary>The bytes of the first write.</summary>
+        public Task<int> First => first.Task;
+
+        public bool HasWritten(int threadId) => thread == threadId;
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            thread = Environment.CurrentManagedThreadId;
+            first.TrySetResult(buffer.Length);
+            return default;
+        }
     }
 }

@@ -36,7 +36,7 @@ internal enum DirectFrame : byte
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 8];
+    public static readonly byte[] Opening = [0x91, 9];
 
     /// <summary>Far more than a request or a reply may have.</summary>
     private const int MostBytes = 4 << 20;
@@ -50,6 +50,7 @@ internal sealed class DirectFrames(Stream stream)
     private readonly FrameReader reader = new(stream, MostBytes);
     private MsgPackWriter gathering = new(1024), sending = new(1024);
     private bool isSending;
+    private bool isPutOff;
 
     public DirectFrame Kind => (DirectFrame)reader.Kind;
 
@@ -82,6 +83,22 @@ internal sealed class DirectFrames(Stream stream)
     /// <summary>Adds a frame without content in the same way.</summary>
     public void Write(DirectFrame kind, long number = 0) => Write(kind, number, 0, static (_, _) => { });
 
+    /// <summary>
+    /// As <see cref="Send"/>, but a polling thread first serves other sockets that are ready. Their frames then share the write, which
+    /// costs about as much as a brief statement.
+    /// </summary>
+    public void SendSoon()
+    {
+        if (!SocketPoll.MayPutOff)
+        {
+            Send();
+        }
+        else if (!Interlocked.Exchange(ref isPutOff, true))
+        {
+            SocketPoll.Shared.PutOff(SendPutOff);
+        }
+    }
+
     /// <summary>Never waits. When the stream has broken, its reader hears of it.</summary>
     public void Send()
     {
@@ -96,6 +113,12 @@ internal sealed class DirectFrames(Stream stream)
         }
 
         _ = SendAllAsync();
+    }
+
+    private void SendPutOff()
+    {
+        Interlocked.Exchange(ref isPutOff, false);
+        Send();
     }
 
     private async Task SendAllAsync()

@@ -24,9 +24,13 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
             for (int count = 1; ; count++)
             {
                 ValueTask<bool> next = frames.ReadAsync(cancel);
-                if (!next.IsCompleted || count % MostGathered == 0)
+                if (count % MostGathered == 0)
                 {
                     frames.Send();
+                }
+                else if (!next.IsCompleted)
+                {
+                    frames.SendSoon();
                 }
 
                 if (!await next.ConfigureAwait(false))
@@ -54,7 +58,7 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
     {
         Write(frames, number, await running.ConfigureAwait(false));
         unanswered.Remove(number);
-        frames.Send();
+        frames.SendSoon();
     }
 
     private void Take(DirectFrames frames, RunningRequests unanswered, CancellationToken lost)
