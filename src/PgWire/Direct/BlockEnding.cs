@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 /// <summary>Commits or rolls back the parts of a direct block, from its client's instance (docs/internals/direct.md).</summary>
 /// <param name="block">As the owners have it.</param>
 /// <param name="activity">Is told which owner decides.</param>
-internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, BlockState block, ClientActivity activity)
+internal readonly struct BlockEnding(DirectStatements direct, SessionProfile profile, BlockState block, ClientActivity activity)
 {
     /// <summary>Returns nothing for a success, else an ErrorResponse. After null the parts are as they were.</summary>
     public ValueTask<byte[]?> CommitAsync()
@@ -17,7 +17,7 @@ internal readonly struct BlockEnding(DirectStatements direct, byte[] profile, Bl
         }
 
         // The home commits a block that has only notified as cheaply as it would deliver for it.
-        var batch = new DirectBatch(block.Id, Profiles.DatabaseOf(profile), block.Notifications);
+        var batch = new DirectBatch(block.Id, profile.DatabaseOid, block.Notifications);
         return Array.Exists(block.Parts, HasWritten)
             ? direct.Places.Courier!.CommitAsync(batch, CommitPartsAsync, OutcomeOf)
             : default;

@@ -29,7 +29,7 @@ internal sealed class BlockWatcher(DirectStatements direct, RoundStopper rounds)
     private TimeProvider Time => direct.Places.Time;
 
     /// <summary>Notes the block that a round has left open.</summary>
-    public void NoteStep(byte[] profile, BlockState state, string text)
+    public void NoteStep(SessionProfile profile, BlockState state, string text)
     {
         (ClientBlock? before, long now) = (block, Time.GetTimestamp());
         block = new ClientBlock(profile, state, text, before?.BegunAt ?? now, now);
@@ -51,7 +51,7 @@ internal sealed class BlockWatcher(DirectStatements direct, RoundStopper rounds)
 
     /// <summary>A block cannot be handed over while an answer is streaming. Its parts are kept alive until then.</summary>
     private bool NeedsHome(ClientBlock open) => !rounds.IsStreaming
-        && (wanted?.Id == open.State.Id || (!rounds.IsRunning && Profiles.LimitsIdleTime(open.Profile, open.State)));
+        && (wanted?.Id == open.State.Id || (!rounds.IsRunning && open.Profile.LimitsIdleTime(open.State)));
 
     private void Check()
     {

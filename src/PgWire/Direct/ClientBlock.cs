@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 /// <param name="Profile">Of the client's session.</param>
 /// <param name="BegunAt">A timestamp.</param>
 /// <param name="SteppedAt">The timestamp of its last round.</param>
-internal sealed record ClientBlock(byte[] Profile, BlockState State, string LastText, long BegunAt, long SteppedAt)
+internal sealed record ClientBlock(SessionProfile Profile, BlockState State, string LastText, long BegunAt, long SteppedAt)
 {
     /// <summary>A block counts as idle when it is as old as so many <see cref="IDirectPlaces.BlockTime"/>s, even if it is busy.</summary>
     private const int LongestLife = 15;

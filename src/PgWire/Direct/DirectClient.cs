@@ -85,9 +85,9 @@ internal sealed class DirectClient : IDisposable
     public DirectRound? Read(in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find)
     {
         bool mayName = session.Settings is not null && Untold.HasRoom;
-        DirectRound? round = DirectRound.Read(buffer, session, name => Untold.Find(name, find), mayName, arrival.LimitOf(buffer));
+        DirectRound? round = DirectRound.Read(buffer, session, new KnownStatements(Untold, find), mayName, arrival.LimitOf(buffer));
         bool fixesTypes = round is { OnlyDescribes: true } or { Named: not null };
-        return fixesTypes && Profiles.InvalidatesStatements(Untold.ApplyTo(session).Profile) ? null : round;
+        return fixesTypes && Untold.ApplyTo(session).Profile.InvalidatesStatements ? null : round;
     }
 
     /// <inheritdoc cref="RoundArrival.AwaitsRest"/>
@@ -275,16 +275,12 @@ internal sealed class DirectClient : IDisposable
         }
 
         bool maySendLong = HandsOverWhileSending || !(InBlock || route.BeginsBlock);
-        if (maySendLong && (route.MayBeLarge ? arrival.TryTakeRoom() : arrival.HasRoom))
-        {
-            route = route with { Request = route.Request with { MayBeLarge = true } };
-        }
-
+        request.MayBeLarge = maySendLong && (route.MayBeLarge ? arrival.TryTakeRoom() : arrival.HasRoom);
         RentedSession? rented = finding;
         DirectReply reply;
         if (route is { Replica: { } replica, Backoff.AtReplicas: { } atReplicas } && atReplicas.TryRoute())
         {
-            reply = await RunAtAsync(replica, route.Request with { MayBeStale = true }, rented).ConfigureAwait(false);
+            reply = await RunAtAsync(replica, request with { MayBeStale = true }, rented).ConfigureAwait(false);
             rented = null;
             if (reply.Refusal is null || (reply.Refusal == HomeReason.TooLong && !stream.HasBegun))
             {
@@ -298,18 +294,18 @@ internal sealed class DirectClient : IDisposable
             }
         }
 
-        if (RefusalOf(route, session) is { } refusal)
+        if (RefusalOf(route, request, session) is { } refusal)
         {
             rented?.GiveBack();
             return DirectReply.Left(refusal);
         }
 
-        bool followsHabit = route is { Request.MayTravel: true, Owner: not null } && !InBlock;
+        bool followsHabit = request.MayTravel && route.Owner is not null && !InBlock;
         DirectOwner? owner = (followsHabit && habit.Replicaset is { } usual ? direct.Places.Find(usual) : null) ?? route.Owner;
-        reply = await RunAtAsync(owner, route.Request, rented).ConfigureAwait(false);
+        reply = await RunAtAsync(owner, request, rented).ConfigureAwait(false);
         for (int left = MostResends; left > 0 && reply.Owner is { } named && direct.Places.Find(named) is { } next; left--)
         {
-            reply = await RunAtAsync(owner = next, route.Request with { MayTravel = false }, null).ConfigureAwait(false);
+            reply = await RunAtAsync(owner = next, request with { MayTravel = false }, null).ConfigureAwait(false);
         }
 
         if (followsHabit)
@@ -361,17 +357,17 @@ internal sealed class DirectClient : IDisposable
         };
 
     /// <summary>Why a round goes to the home at once; null when it is tried.</summary>
-    private HomeReason? RefusalOf(RoundRoute route, RestingSession session)
+    private HomeReason? RefusalOf(RoundRoute route, DirectRequest request, RestingSession session)
     {
         bool begins = route.BeginsBlock && !InBlock;
         return begins && !session.HasBlocks ? HomeReason.Session
             : route.Refusal is not null ? route.Refusal
-            : (begins && !backoff.TryBegin()) || (route.Request.Drawn is null && route.Backoff?.TryRoute() == false) ? HomeReason.Repeated
+            : (begins && !backoff.TryBegin()) || (request.Drawn is null && route.Backoff?.TryRoute() == false) ? HomeReason.Repeated
             : null;
     }
 
     /// <summary>Notes the block that a round has continued or rolled back, and tells the owners what they have to undo.</summary>
-    private ValueTask NoteBlockAsync(byte[] profile, DirectReply reply, string text)
+    private ValueTask NoteBlockAsync(SessionProfile profile, DirectReply reply, string text)
     {
         (BlockState? before, BlockState? rest) = (Block?.State, reply.End == BlockEnd.None ? reply.Block : null);
         if (rest is null)
@@ -389,7 +385,7 @@ internal sealed class DirectClient : IDisposable
     }
 
     /// <summary>Carries out the COMMIT of a round. Returns the reply that the client gets.</summary>
-    private async ValueTask<DirectReply> CommitAsync(byte[] profile, DirectReply reply)
+    private async ValueTask<DirectReply> CommitAsync(SessionProfile profile, DirectReply reply)
     {
         var ending = new BlockEnding(direct, profile, reply.Block!, activity);
         if (await ending.CommitAsync().ConfigureAwait(false) is not { } error)

@@ -146,7 +146,8 @@ internal sealed partial class DirectRelay(
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         int length;
-        byte[] answer, profile;
+        byte[] answer;
+        SessionProfile profile;
         TransactionStatus? status;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try

@@ -50,10 +50,10 @@ public readonly record struct DirectReply(byte[]? Answer)
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 
     /// <summary>A reply whose answer is only an ErrorResponse.</summary>
-    internal static DirectReply Of(DbException error, ClientEncoding encoding)
+    public static DirectReply Of(DbException error, ClientEncoding encoding)
     {
         using var writer = new FrameWriter { Types = new TypeContext { Encoding = encoding } };
         writer.Error(error, "ERROR");
-        return DirectSpans.NoteError(new DirectReply(writer.Written.ToArray()) { HasError = true });
+        return new DirectReply(writer.Written.ToArray()) { HasError = true };
     }
 }

@@ -3,11 +3,14 @@ using Picodata.Sql;
 
 namespace Picodata.PgWire;
 
-/// <summary>All that another instance needs to run one round of a client, and to answer it (docs/internals/direct.md).</summary>
+/// <summary>
+/// All that another instance needs to run one round of a client, and to answer it (docs/internals/direct.md).
+/// The client's instance completes it while it finds the route. Nobody changes it once it has been sent.
+/// </summary>
 /// <param name="Profile">Of the client's session (<see cref="ISqlSession.DirectProfile"/>).</param>
 /// <param name="Messages">As the client has sent them. Empty with an <see cref="Action"/>.</param>
 /// <param name="Block">The client's open block; null for none. With a commit it has only the parts that have written.</param>
-public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages, BlockState? Block)
+public sealed record DirectRequest(SessionProfile Profile, ReadOnlyMemory<byte> Messages, BlockState? Block)
 {
     /// <inheritdoc cref="RoundTerms.LockTicket"/>
     public long LockTicket { get; init; }
@@ -21,7 +24,7 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     public string? Describes { get; init; }
 
     /// <summary>It only describes a statement, or only uses its client's session. The home can answer it as well.</summary>
-    public bool NeedsNoRows { get; init; }
+    public bool NeedsNoRows { get; set; }
 
     /// <inheritdoc cref="DirectRound.IsOpen"/>
     public bool IsOpen => DirectRound.AreOpen(Messages.Span);
@@ -30,31 +33,31 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// The tables that it is expected to use, and the one bucket that has decided its place, if any. The owner first waits briefly for
     /// changes of these tables, and for prepared parts in that bucket.
     /// </summary>
-    public (uint[] Spaces, int? Bucket) Expected { get; init; } = ([], null);
+    public (uint[] Spaces, int? Bucket) Expected { get; set; } = ([], null);
 
     /// <inheritdoc cref="DirectStatement.Drawn"/>
-    public DrawnValue? Drawn { get; init; }
+    public DrawnValue? Drawn { get; set; }
 
     /// <summary>It may commit writes. Otherwise the home repeats it after a lost answer.</summary>
-    public bool MayCommit { get; init; }
+    public bool MayCommit { get; set; }
 
     /// <summary>The client's instance has a place for a large answer (<see cref="LargeRoom"/>).</summary>
-    public bool MayBeLarge { get; init; }
+    public bool MayBeLarge { get; set; }
 
     /// <inheritdoc cref="RoundTerms.MayStream"/>
     public bool MayStream => Receiver is not null && !NeedsNoRows;
 
     /// <summary>Gets the streamed rows. Null when its answer has to be held back.</summary>
-    public IAnswerReceiver? Receiver { get; init; }
+    public IAnswerReceiver? Receiver { get; set; }
 
     /// <summary>A replica may run it.</summary>
     public bool MayBeStale { get; init; }
 
     /// <inheritdoc cref="RoundTerms.MayTravel"/>
-    public bool MayTravel { get; init; }
+    public bool MayTravel { get; set; }
 
     /// <inheritdoc cref="RoundTerms.Settings"/>
-    public byte[]? Settings { get; init; }
+    public byte[]? Settings { get; set; }
 
     /// <inheritdoc cref="RoundTerms.Taken"/>
     public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
@@ -68,7 +71,11 @@ public sealed record DirectRequest(byte[] Profile, ReadOnlyMemory<byte> Messages
     /// <summary>The span at the client's instance. Null unless the request is traced, and has come from another instance.</summary>
     public ActivityContext? TraceParent { get; init; }
 
-    internal static DirectRequest For(PartAction action, byte[] profile, BlockState block, BlockPart[] parts) =>
+    /// <summary>What is on its way to the <see cref="Expected"/> rows, and would fail this ticket. The task ends soon.</summary>
+    internal Task? ObstacleFor(IDirectTicket? ticket) => ticket?.WaitForChanges(Expected.Spaces)
+        ?? (Expected.Bucket is { } only ? ticket?.WaitForPrepared(Expected.Spaces, only) : null);
+
+    internal static DirectRequest For(PartAction action, SessionProfile profile, BlockState block, BlockPart[] parts) =>
         new(profile, default, new BlockState(block.Id, block.StartedAt, block.IsReadOnly) { Parts = parts }) { Action = action };
 }
 

@@ -12,6 +12,14 @@ namespace Picodata.PgWire;
 /// <param name="IsParsed">A Parse of this round has come just before.</param>
 internal readonly record struct RoundStep(string Name, DirectText Text, ReadOnlyMemory<byte> Binding = default, bool IsParsed = false);
 
+/// <summary>The prepared statements of a client, as far as its instance knows them.</summary>
+/// <param name="OfSession">Gives those that its session has.</param>
+internal readonly record struct KnownStatements(UntoldChanges Untold, Func<string, StatementText?> OfSession)
+{
+    /// <inheritdoc cref="UntoldChanges.Find"/>
+    public StatementText? Find(string name) => Untold.Find(name, OfSession);
+}
+
 /// <summary>
 /// A client's messages up to the next ReadyForQuery: a Query with any COPY data, or those of the extended protocol with their Sync.
 /// If not all of these are there or can be direct, it is an open round, and ends with an earlier Execute or Flush.
@@ -24,7 +32,7 @@ internal sealed class DirectRound
     /// <summary>Of the prepared statements that it names. All these texts must fit into one request.</summary>
     private const int MostPreparedCharacters = 2 * DirectText.Longest;
 
-    private readonly Func<string, StatementText?> find;
+    private readonly KnownStatements known;
     private readonly bool mayName, mayNamePortals;
     private readonly ClientEncoding encoding;
     private int preparedCharacters;
@@ -40,10 +48,10 @@ internal sealed class DirectRound
 
     private int executes;
 
-    private DirectRound(Func<string, StatementText?> find, bool mayName, bool mayNamePortals, ClientEncoding encoding) =>
-        (this.find, this.mayName, this.mayNamePortals, this.encoding) = (find, mayName, mayNamePortals, encoding);
+    private DirectRound(KnownStatements known, bool mayName, bool mayNamePortals, ClientEncoding encoding) =>
+        (this.known, this.mayName, this.mayNamePortals, this.encoding) = (known, mayName, mayNamePortals, encoding);
 
-    public static NameCache Names { get; } = new();
+    public static NameCache Names { get; } = new(slots: 1024);
 
     public ReadOnlyMemory<byte> Messages { get; private set; }
 
@@ -87,11 +95,10 @@ internal sealed class DirectRound
     /// <summary>
     /// The round at the beginning of these bytes. Null when not all of it is there yet, and when only the client's session can run it.
     /// </summary>
-    /// <param name="find">Gives the client's prepared statements.</param>
-    /// <param name="mayName">It gives all of them, so the round may prepare and close named ones.</param>
+    /// <param name="mayName">All prepared statements are known, so the round may prepare and close named ones.</param>
     /// <param name="longest">The most bytes that it may have.</param>
     public static DirectRound? Read(
-        in ReadOnlySequence<byte> buffer, RestingSession session, Func<string, StatementText?> find, bool mayName, int longest)
+        in ReadOnlySequence<byte> buffer, RestingSession session, KnownStatements known, bool mayName, int longest)
     {
         if (buffer.IsEmpty || longest == 0 || !MayHold(buffer.FirstSpan[0]))
         {
@@ -102,7 +109,7 @@ internal sealed class DirectRound
         ReadOnlyMemory<byte> all = start.IsSingleSegment ? start.First : start.ToArray();
         try
         {
-            var round = new DirectRound(find, mayName, !session.MayHaveCursors, Profiles.EncodingOf(session.Profile));
+            var round = new DirectRound(known, mayName, !session.MayHaveCursors, session.Profile.Encoding);
             return round.TryRead(all) ? round
                 : round.openLength > 0 && !RoundArrival.IsArriving(buffer, inBlock: false, longest) ? round.OpenPart()
                 : null;
@@ -161,7 +168,7 @@ internal sealed class DirectRound
 
     private string NameIn(ref MessageParser message) => Names.Get(message.CStringBytes(), encoding);
 
-    private bool Exists(string name) => Closed?.Contains(name) != true && find(name) is not null;
+    private bool Exists(string name) => Closed?.Contains(name) != true && known.Find(name) is not null;
 
     /// <summary>Reads messages until one ends the round, one cannot be direct, or none is left. True for a complete round.</summary>
     private bool TryRead(ReadOnlyMemory<byte> all)
@@ -226,7 +233,7 @@ internal sealed class DirectRound
         if (Messages.Length > openLength)
         {
             // The later messages have changed this round.
-            open = new DirectRound(find, mayName, mayNamePortals, encoding);
+            open = new DirectRound(known, mayName, mayNamePortals, encoding);
             open.TryRead(Messages[..openLength]);
         }
 
@@ -297,7 +304,7 @@ internal sealed class DirectRound
             }
         }
 
-        DirectText? text = Closed?.Contains(name) == true ? null : find(name)?.Direct;
+        DirectText? text = Closed?.Contains(name) == true ? null : known.Find(name)?.Direct;
         if (text is null || (preparedCharacters += text.Sql.Length) > MostPreparedCharacters)
         {
             return null;

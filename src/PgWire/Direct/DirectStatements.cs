@@ -33,7 +33,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) =>
         request.TraceParent is { } parent && Traces.Begin("serve Direct", ActivityKind.Server, parent) is { } span
             ? ServeWithinAsync(span, request, lost)
-            : ReplyAsync(request, RunHereAsync(request, usesRows: true, lost));
+            : RunHereAsync(request, usesRows: true, lost);
 
     /// <summary>Runs a request for a client of this instance.</summary>
     /// <param name="owner">Null when the request needs no rows.</param>
@@ -42,14 +42,14 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     {
         if (owner is not { IsHere: false })
         {
-            return ReplyAsync(request, RunHereAsync(request, usesRows: owner is not null, CancellationToken.None, rented));
+            return RunHereAsync(request, usesRows: owner is not null, CancellationToken.None, rented);
         }
 
         rented?.GiveBack();
         BlockState? withRows = request.Block is { Portals: not [] } block && block.Portals.Any(open => open.RowCount > 0) ? block : null;
         request = withRows is null ? request : request with { Block = withRows.WithoutRows() };
         ValueTask<DirectReply> asking = request.NeedsNoRows ? AskBrieflyAsync(owner, request) : places.SendAsync(owner.Address, request);
-        return ReplyAsync(request, withRows is null ? asking : AddRowsAsync(asking, withRows));
+        return withRows is null ? asking : AddRowsAsync(asking, withRows);
     }
 
     /// <summary>Sends a request with an action to the primary of a replicaset.</summary>
@@ -60,8 +60,8 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     /// <param name="owner">Null for this instance.</param>
     public void Stop(DirectOwner? owner, DirectRequest running)
     {
-        var stop = new DirectRequest([], default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket };
-        _ = (owner is { IsHere: false } ? places.SendAsync(owner.Address, stop) : StopHere(stop)).AsTask();
+        var stop = new DirectRequest(SessionProfile.None, default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket };
+        _ = RunAsync(owner, stop).AsTask();
     }
 
     private static async ValueTask<DirectReply> AddRowsAsync(ValueTask<DirectReply> asking, BlockState sent)
@@ -73,33 +73,9 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     private async ValueTask<DirectReply> ServeWithinAsync(Activity span, DirectRequest request, CancellationToken lost)
     {
         Traces.Current = span;
-        DirectReply reply = await ReplyAsync(request, RunHereAsync(request, usesRows: true, lost)).ConfigureAwait(false);
-        span.Stop();
+        DirectReply reply = await RunHereAsync(request, usesRows: true, lost).ConfigureAwait(false);
+        DirectSpans.Stop(span, reply);
         return reply;
-    }
-
-    private ValueTask<DirectReply> ReplyAsync(DirectRequest request, ValueTask<DirectReply> running) =>
-        running.IsCompletedSuccessfully && Traces.Current is null ? running : AwaitReplyAsync(request, running);
-
-    /// <summary>Only what may have committed gives an error. Anything else is left to the home.</summary>
-    private async ValueTask<DirectReply> AwaitReplyAsync(DirectRequest request, ValueTask<DirectReply> running)
-    {
-        DbException error;
-        try
-        {
-            return DirectSpans.NoteError(await running.ConfigureAwait(false));
-        }
-        catch (DbException known)
-        {
-            error = known;
-        }
-        catch (Exception failure)
-        {
-            logger.LogError(failure, "internal error in a direct statement");
-            error = new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
-        }
-
-        return request.MayCommit ? DirectReply.Of(error, Profiles.EncodingOf(request.Profile)) : default;
     }
 
     /// <summary>The home can answer such a request as well, so a silent replicaset is soon given up.</summary>
@@ -117,45 +93,81 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         return default;
     }
 
-    private ValueTask<DirectReply> RunHereAsync(
-        DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? rented = null) =>
-        request.Action is PartAction.None or PartAction.Commit ? RunInSessionAsync(request, usesRows, rented, lost)
-        : request.Action == PartAction.Stop ? StopHere(request)
-        : places.OwnRows is { } rows ? ActOnPartAsync(rows, request)
-        : default;
-
-    private ValueTask<DirectReply> StopHere(DirectRequest request)
+    /// <summary>Throws nothing. Every round passes here, and a further async method would cost each one time.</summary>
+    private async ValueTask<DirectReply> RunHereAsync(
+        DirectRequest request, bool usesRows, CancellationToken lost, RentedSession? session = null)
     {
-        places.Sessions?.Stops.Add(request.LockTicket);
-        return new(new DirectReply([]));
+        RentedRound? round = null;
+        try
+        {
+            if (request.Action is not (PartAction.None or PartAction.Commit))
+            {
+                return await ActAsync(request).ConfigureAwait(false);
+            }
+
+            // The session also keeps the database open.
+            session ??= places.Sessions?.Rent(request.Profile, request.Action == PartAction.None ? request.Block : null);
+            IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
+            if (session is null || (usesRows && rows is null))
+            {
+                return default;
+            }
+
+            if (request.Action == PartAction.Commit)
+            {
+                return await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
+            }
+
+            if (request.Messages.Length > SessionLoop.BriefMessage)
+            {
+                await PoolThread.Reach;
+            }
+
+            IDirectTicket? ticket = rows?.Begin();
+            if (request.ObstacleFor(ticket) is { } obstacle)
+            {
+                await obstacle.ConfigureAwait(false);
+                await PoolThread.Anew;
+                ticket = rows!.Begin();
+            }
+
+            round = RentedRound.Of(session);
+            return round.ReplyTo(await round.RunAsync(request, ticket, places.Courier, lost).ConfigureAwait(false));
+        }
+        catch (Exception failure)
+        {
+            DbException error = failure as DbException ?? Unexpected(failure);
+
+            // Only what may have committed gives an error. Anything else is left to the home.
+            return request.MayCommit ? DirectReply.Of(error, request.Profile.Encoding) : default;
+        }
+        finally
+        {
+            round?.End();
+            session?.GiveBack();
+        }
     }
 
-    private async ValueTask<DirectReply> RunInSessionAsync(
-        DirectRequest request, bool usesRows, RentedSession? rented, CancellationToken lost)
+    private DbException Unexpected(Exception failure)
     {
-        bool isRound = request.Action == PartAction.None;
+        logger.LogError(failure, "internal error in a direct statement");
+        return new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
+    }
 
-        // The session also keeps the database open.
-        if ((rented ?? places.Sessions?.Rent(request.Profile, isRound ? request.Block : null)) is not { } session)
+    /// <summary>Carries out an action that needs no session.</summary>
+    private async ValueTask<DirectReply> ActAsync(DirectRequest request)
+    {
+        if (request.Action == PartAction.Stop)
+        {
+            places.Sessions?.Stops.Add(request.LockTicket);
+            return new DirectReply([]);
+        }
+
+        if (places.OwnRows is not { } rows)
         {
             return default;
         }
 
-        try
-        {
-            IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
-            return usesRows && rows is null ? default
-                : isRound ? await RentedRound.Of(session).RunAsync(request, rows, places.Courier, lost).ConfigureAwait(false)
-                : await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
-        }
-        finally
-        {
-            session.GiveBack();
-        }
-    }
-
-    private static async ValueTask<DirectReply> ActOnPartAsync(IDirectRows rows, DirectRequest request)
-    {
         BlockState block = request.Block!;
         if (request.Action == PartAction.Watch)
         {

@@ -13,6 +13,7 @@ internal sealed class HomeClient : IDisposable
     private readonly ISqlSession session;
     private readonly DirectStatements direct;
     private readonly DirectClient client;
+    private readonly Func<string, StatementText?> textOf;
 
     /// <summary>False until a round is tried. The session can have missed nothing before that.</summary>
     private bool hasTried;
@@ -22,7 +23,7 @@ internal sealed class HomeClient : IDisposable
     /// <param name="wake">As for <see cref="RoundArrival"/>.</param>
     public HomeClient(ISqlSession session, DirectStatements direct, FrameWriter writer, string? address, Action? wake)
     {
-        (this.session, this.direct) = (session, direct);
+        (this.session, this.direct, textOf) = (session, direct, session.TextOf);
         client = new DirectClient(direct, (session as TracedSession)?.NewDirectSpans(), piece => SendAsync(writer, piece), wake)
         {
             Address = address,
@@ -66,7 +67,7 @@ internal sealed class HomeClient : IDisposable
     public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(ReadOnlySequence<byte> unread)
     {
         hasTried = true;
-        return !client.IsDue && Resting is { } resting && client.Read(unread, resting, session.TextOf) is { OnlyDescribes: false } round
+        return !client.IsDue && Resting is { } resting && client.Read(unread, resting, textOf) is { OnlyDescribes: false } round
             && await client.RunAsync(round, resting).ConfigureAwait(false) is { } answer
                 ? (round, answer)
                 : null;

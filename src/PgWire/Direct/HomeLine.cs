@@ -21,6 +21,9 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
     /// <summary>Null unless the session is at rest.</summary>
     public SessionRest? Rest => Messages.LastRest is { } last && last.Read == PassedOn ? last : null;
 
+    /// <summary>Gives a prepared statement of the session; null when its notes have told of none.</summary>
+    public Func<string, StatementText?> Find => field ??= name => Messages.Statements.GetValueOrDefault(name);
+
     private long PassedOn { get; set; }
 
     /// <summary>Has a session take the place of one that has ended. Null when nobody can.</summary>
@@ -65,9 +68,6 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
 
         return null;
     }
-
-    /// <summary>A prepared statement of the session; null when its notes have told of none.</summary>
-    public StatementText? Find(string name) => Messages.Statements.GetValueOrDefault(name);
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
     {

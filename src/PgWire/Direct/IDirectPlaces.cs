@@ -56,7 +56,7 @@ public interface IDirectPlaces
 
     /// <summary>
     /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>).
-    /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that may commit writes.
+    /// Throws nothing. The answer is the error 40003 when the owner is lost with a request that may commit writes.
     /// </summary>
     ValueTask<DirectReply> SendAsync(string address, DirectRequest request);
 }

@@ -16,9 +16,9 @@ internal sealed class IdleClock(TimeProvider time, Action expire) : IDisposable
 
     /// <summary>Call this when the client has got the end of an answer.</summary>
     /// <param name="current">The session's profile; null when the session keeps the time itself.</param>
-    public void Restart(byte[]? current)
+    public void Restart(SessionProfile? current)
     {
-        TimeSpan next = Profiles.IdleLimitOf(current);
+        TimeSpan next = current?.IdleLimit ?? TimeSpan.Zero;
         if (next == TimeSpan.Zero && timer is null)
         {
             return;

@@ -103,7 +103,7 @@ internal static class RelayNotes
         var snapshot = new BlockSnapshot(message.CString(), message.Int64());
         List<(string, UntoldStatement)> statements = ReadStatements(ref message);
         string lastText = message.CString();
-        var change = new SessionChange(SessionNotes.ReadBytes(ref message), [], (Discards)message.Byte());
+        var change = new SessionChange(SessionNotes.ReadBytes(ref message), SessionProfile.None, (Discards)message.Byte());
         BlockState? block = message.IsAtEnd ? null : ReadBlock(ref message) with
         {
             Settings = settings,

@@ -27,25 +27,11 @@ internal sealed class RentedRound : IDisposable
 
     public static RentedRound Of(RentedSession session) => (RentedRound)(session.Protocol ??= new RentedRound(session));
 
-    /// <param name="rows">Null when the round needs none.</param>
+    /// <summary>Call <see cref="End"/> afterwards, whatever the outcome is.</summary>
     /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
-    public async ValueTask<DirectReply> RunAsync(
-        DirectRequest request, IDirectRows? rows, INotificationCourier? courier, CancellationToken lost)
+    public ValueTask<RoundOutcome> RunAsync(
+        DirectRequest request, IDirectTicket? ticket, INotificationCourier? courier, CancellationToken lost)
     {
-        if (request.Messages.Length > SessionLoop.BriefMessage)
-        {
-            await PoolThread.Reach;
-        }
-
-        IDirectTicket? ticket = rows?.Begin();
-        (uint[] spaces, int? bucket) = request.Expected;
-        if ((ticket?.WaitForChanges(spaces) ?? (bucket is { } only ? ticket?.WaitForPrepared(spaces, only) : null)) is { } obstacle)
-        {
-            await obstacle.ConfigureAwait(false);
-            await PoolThread.Anew;
-            ticket = rows!.Begin();
-        }
-
         var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
         {
             LockTicket = request.LockTicket,
@@ -58,27 +44,26 @@ internal sealed class RentedRound : IDisposable
         };
         (running, described, hasError, messages.SessionKnows) = (request, (0, []), false, false);
         output.Begin(request);
-        try
-        {
-            RoundOutcome outcome = await session.RunAsync(terms, runMessages).ConfigureAwait(false);
-            return new DirectReply(outcome.Refusal is null ? writer.Written.ToArray() : null)
-            {
-                Reason = outcome.Refusal ?? default,
-                Owner = outcome.Owner,
-                HasError = hasError && outcome.Refusal is null,
-                Drawn = outcome.Drawn,
-                Block = outcome.Block,
-                End = outcome.End,
-                Change = outcome.Change,
-                Shape = described.Shape,
-                Description = outcome.Refusal is null ? described.Messages : output.Prompt ?? [],
-            };
-        }
-        finally
-        {
-            (running, described) = (null, default);
-            output.End();
-        }
+        return session.RunAsync(terms, runMessages);
+    }
+
+    public DirectReply ReplyTo(RoundOutcome outcome) => new(outcome.Refusal is null ? writer.Written.ToArray() : null)
+    {
+        Reason = outcome.Refusal ?? default,
+        Owner = outcome.Owner,
+        HasError = hasError && outcome.Refusal is null,
+        Drawn = outcome.Drawn,
+        Block = outcome.Block,
+        End = outcome.End,
+        Change = outcome.Change,
+        Shape = described.Shape,
+        Description = outcome.Refusal is null ? described.Messages : output.Prompt ?? [],
+    };
+
+    public void End()
+    {
+        (running, described) = (null, default);
+        output.End();
     }
 
     public void Dispose() => writer.Dispose();

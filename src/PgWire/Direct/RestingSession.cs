@@ -1,13 +1,15 @@
+using Picodata.Sql;
+
 namespace Picodata.PgWire;
 
 /// <summary>What a direct statement needs to know about its client's session.</summary>
-/// <param name="Profile">The session's <see cref="Sql.ISqlSession.DirectProfile"/>.</param>
+/// <param name="Profile">The session's <see cref="ISqlSession.DirectProfile"/>.</param>
 /// <param name="HasBlocks">False when its blocks must begin at the home.</param>
-/// <param name="Key">The session's <see cref="Sql.ISqlSession.DirectKey"/>.</param>
+/// <param name="Key">The session's <see cref="ISqlSession.DirectKey"/>.</param>
 /// <param name="ProcessId">The one that the client was told.</param>
-internal readonly record struct RestingSession(byte[] Profile, bool HasBlocks, long Key, int ProcessId)
+internal readonly record struct RestingSession(SessionProfile Profile, bool HasBlocks, long Key, int ProcessId)
 {
-    /// <summary>Its <see cref="Sql.SessionState.Settings"/>. Null unless rounds may change the session without it.</summary>
+    /// <summary>Its <see cref="SessionState.Settings"/>. Null unless rounds may change the session without it.</summary>
     public byte[]? Settings { get; init; }
 
     /// <summary>True unless it is known to hold no cursor. A round must not name a portal then.</summary>

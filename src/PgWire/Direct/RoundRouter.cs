@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 
 /// <summary>Where a round is going to run.</summary>
 /// <param name="Refusal">Not null when the home has to run it, unless <see cref="Replica"/> does.</param>
-internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Refusal = null)
+internal readonly record struct RoundRoute(HomeReason? Refusal)
 {
     /// <summary>Null when the round needs no rows, so that the client's instance runs it.</summary>
     public DirectOwner? Owner { get; init; }
@@ -28,7 +28,7 @@ internal readonly record struct RoundRoute(DirectRequest Request, HomeReason? Re
 /// </summary>
 internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 {
-    /// <summary>Throws nothing.</summary>
+    /// <summary>Also completes the request. Throws nothing.</summary>
     /// <param name="draws">Gets the value that is drawn for a key, as a pending one.</param>
     /// <param name="ofScripts">The client's own record for rounds without a shared plan: scripts, long texts, CALL and DO.</param>
     /// <param name="settings">The session's, if the round may change it. Only a round that is likely to do so takes them along.</param>
@@ -48,14 +48,14 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 string? name = step.Name.Length > 0 && step.Name != round.Named?.Name ? step.Name : null;
                 if ((await keys.AddAsync(step.Text, name).ConfigureAwait(false) ?? Bind(session, step.Binding.Span)) is { } refusal)
                 {
-                    return new RoundRoute(request, refusal);
+                    return new RoundRoute(refusal);
                 }
             }
 
             // A failed block has to be rolled back in a round of its own.
             if (request.Block is { IsFailed: true } && (keys.Found.Count > 0 || keys.HasCalls))
             {
-                return new RoundRoute(request, HomeReason.Error);
+                return new RoundRoute(HomeReason.Error);
             }
 
             if (round.OnlyDescribes)
@@ -65,7 +65,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
             if (round.IsOpen && request.Block is null && !keys.BeginsBlock)
             {
-                return new RoundRoute(request, HomeReason.Command);
+                return new RoundRoute(HomeReason.Command);
             }
 
             DirectBackoff BackoffOf(DirectStatement lead) =>
@@ -74,10 +74,11 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             if (settings is not null && request.Block is null && UsesOnlySession(keys) && places.Nearest is { } holder)
             {
                 DirectBackoff? ofPlan = keys.Found is [var lead, ..] ? BackoffOf(lead) : null;
-                return new RoundRoute(request with { Settings = settings, NeedsNoRows = true }) { Owner = holder, Backoff = ofPlan };
+                (request.Settings, request.NeedsNoRows) = (settings, true);
+                return new RoundRoute(null) { Owner = holder, Backoff = ofPlan };
             }
 
-            request = keys.ChangesSession || request.Block is { ChangesSession: true } ? request with { Settings = settings } : request;
+            request.Settings = keys.ChangesSession || request.Block is { ChangesSession: true } ? settings : null;
 
             // The bucket may depend on a sequence.
             if (keys.Found is [{ DrawsKey: true, UsesHomeTables: false } insert] && places.OwnRows is { } rows
@@ -89,13 +90,17 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
             RoundRoute route = RouteOf(keys, request, round, out DirectStatement? first);
             DirectBackoff? backoff = keys.HasCalls ? ofScripts : first is null ? null : BackoffOf(first);
             bool mayBeLarge = backoff is { MayBeLarge: true }
-                || ((!route.Request.MayStream || request.Block is not null) && keys.Found.Exists(static found => found.MayBeLarge));
+                || ((!request.MayStream || request.Block is not null) && keys.Found.Exists(static found => found.MayBeLarge));
             return route with { BeginsBlock = keys.BeginsBlock, Backoff = backoff, MayBeLarge = mayBeLarge };
+        }
+        catch (Exception wrong) when (session.Keys.RefusalAfter(wrong) is { } refusal)
+        {
+            return new RoundRoute(refusal);
         }
         catch (Exception failure)
         {
             logger.LogError(failure, "internal error while routing a statement");
-            return new RoundRoute(request, HomeReason.Error);
+            return new RoundRoute(HomeReason.Error);
         }
     }
 
@@ -134,13 +139,13 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         // The home keeps a literal such as 'now' from Parse until Bind.
         if (keys.Found is not [{ IsOfMoment: false } statement])
         {
-            return new RoundRoute(request, keys.Found is [] ? HomeReason.Command : HomeReason.Function);
+            return new RoundRoute(keys.Found is [] ? HomeReason.Command : HomeReason.Function);
         }
 
         DirectOwner? holder = places.Nearest is { IsHere: true } here ? here
             : (statement.Tables is [var table, ..] ? table.Replicaset : keys.DatabasePlace) is { } placed ? places.PrimaryOf(placed)
             : LastOwnerOf(request.Block) ?? places.Nearest;
-        return new RoundRoute(request, holder is null ? HomeReason.Unavailable : null) { Owner = holder };
+        return new RoundRoute(holder is null ? HomeReason.Unavailable : null) { Owner = holder };
     }
 
     /// <param name="lead">The statement that has decided the place; null when none has a plan.</param>
@@ -152,7 +157,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         if (keys is { Found: [], HasCalls: false })
         {
             DirectOwner? holder = keys.SetsRole ? OwnerWithoutKey(keys, request.Block) : null;
-            return new RoundRoute(request, inBlock ? null : HomeReason.Command) { Owner = holder };
+            return new RoundRoute(inBlock ? null : HomeReason.Command) { Owner = holder };
         }
 
         (DirectOwner? owner, int? bucket, HomeReason? refusal, bool isWide) = (null, null, null, false);
@@ -192,15 +197,10 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
         }
 
         uint[] spaces = keys.Found is [var single] ? single.Spaces : [.. keys.Found.SelectMany(statement => statement.Spaces).Distinct()];
-        request = request with
-        {
-            Expected = (spaces, bucket),
-            Drawn = lead?.Drawn,
-            MayCommit = commits && (round.HasCopyData || keys.Found is not [{ ReadsClient: true }, ..]),
-            MayTravel = mayTravel,
-            Receiver = keys.MayStream && round.EndsWithRun ? request.Receiver : null,
-        };
-        return new RoundRoute(request, refusal)
+        (request.Expected, request.Drawn, request.MayTravel) = ((spaces, bucket), lead?.Drawn, mayTravel);
+        request.MayCommit = commits && (round.HasCopyData || keys.Found is not [{ ReadsClient: true }, ..]);
+        request.Receiver = keys.MayStream && round.EndsWithRun ? request.Receiver : null;
+        return new RoundRoute(refusal)
         {
             Owner = owner,
 
@@ -214,7 +214,7 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     /// current definitions.
     /// </summary>
     private DirectOwner? ReplicaOf(KeyFinder keys, DirectRequest request, DirectRound round, int bucket) =>
-        IsAlone(keys) && request.Describes is null && Profiles.MayPreferReplica(request.Profile, round.Steps[^1].Text)
+        IsAlone(keys) && request.Describes is null && (request.Profile.MayPreferReplica || round.Steps[^1].Text.MayPreferReplica)
         && keys.ReaderOf(keys.Found[0]) is not Reader.Leader and var reader
             ? places.ReplicaOf(keys.Found[0].Tables[0], bucket, reader)
             : null;

@@ -16,7 +16,7 @@ internal sealed record SessionNews(
     /// <summary>The last direct statement, for pg_stat_activity. Empty when the session is about to run a newer one.</summary>
     public string LastText { get; init; } = "";
 
-    /// <summary>Null when no round has changed the session. The session makes its own profile, so that may be empty.</summary>
+    /// <summary>Null when no round has changed the session. Its profile does not count, because the session makes its own.</summary>
     public SessionChange? Change { get; init; }
 
     public async ValueTask TellAsync(ISqlSession session)

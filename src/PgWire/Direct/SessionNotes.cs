@@ -36,7 +36,8 @@ internal sealed class SessionNotes
 
     private readonly long key = NewKey();
     private volatile TaskCompletionSource cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private byte[]? toldProfile, toldCancelKey;
+    private SessionProfile? toldProfile;
+    private byte[]? toldCancelKey;
     private SessionState toldState;
     private int toldCharacters;
 
@@ -67,7 +68,8 @@ internal sealed class SessionNotes
     {
         var message = new MessageParser(body);
         (long read, long key, bool hasBlocks) = (message.Int64(), message.Int64(), message.Byte() != 0);
-        byte[]? profile = ReadBytes(ref message, before?.Profile) is { Length: > 0 } bytes ? bytes : null;
+        byte[] bytes = ReadBytes(ref message, before?.Profile?.Bytes);
+        SessionProfile? profile = bytes is [] ? null : bytes == before?.Profile?.Bytes ? before.Profile : new SessionProfile(bytes);
         if (message.UInt16() is > 0 and var ranges)
         {
             message.Take(sizeof(long) + (ranges * LentRangeBytes));
@@ -148,14 +150,14 @@ internal sealed class SessionNotes
     /// <param name="read">Bytes of the client behind its start-up packet; they end between two messages.</param>
     public void Write(FrameWriter writer, long read)
     {
-        byte[]? profile = session.DirectProfile;
+        SessionProfile? profile = session.DirectProfile;
         writer.Begin(Type);
         writer.Int64(read);
         writer.Int64(key);
 
         // a notification would reach the client in the middle of a block
         writer.Byte((byte)(session.NotificationsArrive is null ? 1 : 0));
-        WriteBytes(writer, profile, toldProfile);
+        WriteBytes(writer, profile?.Bytes, toldProfile?.Bytes);
         writer.Int16(0);
         WriteStatements(writer, profile);
 
@@ -172,7 +174,7 @@ internal sealed class SessionNotes
     /// <summary>No note is written during a transaction, so a name that comes and goes in it must leave nothing behind.</summary>
     private void NoteChange(string name, bool exists) => _ = exists || told.ContainsKey(name) ? changed.Add(name) : changed.Remove(name);
 
-    private void WriteStatements(FrameWriter writer, byte[]? profile)
+    private void WriteStatements(FrameWriter writer, SessionProfile? profile)
     {
         if (!ReferenceEquals(profile, toldProfile))
         {

@@ -11,7 +11,7 @@ namespace Picodata.PgWire;
 /// <param name="Profile">Null when it has no direct statements.</param>
 /// <param name="CancelKey">The body of the BackendKeyData that its client has got.</param>
 internal sealed record SessionRest(
-    long Read, long Key, bool HasBlocks, bool MayResume, byte[]? Profile, byte[] CancelKey, SessionState State)
+    long Read, long Key, bool HasBlocks, bool MayResume, SessionProfile? Profile, byte[] CancelKey, SessionState State)
 {
     /// <summary>Null when the session has no direct statements.</summary>
     public RestingSession? Session => Profile is null

@@ -15,10 +15,10 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
     /// <summary>Notes in the current span, if there is one, that its statement goes to an owner.</summary>
     public static void NoteOwner(DirectOwner owner) => Traces.Current?.SetTag(OwnerTag, owner.Replicaset);
 
-    /// <summary>Marks the current span as failed if the answer has an ErrorResponse. Returns the reply.</summary>
-    public static DirectReply NoteError(DirectReply reply)
+    /// <summary>Ends a span. It has failed if the answer has an ErrorResponse.</summary>
+    public static void Stop(Activity? span, DirectReply reply)
     {
-        if (reply.HasError && Traces.Current is { } span)
+        if (reply.HasError && span is not null)
         {
             var fields = new MessageParser(AnswerFrames.OfType(reply.Answer, 'E').First().Span);
             while (fields.Byte() != (byte)'C')
@@ -29,7 +29,7 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
             Traces.Fail(span, new DbException(fields.CString(), ""));
         }
 
-        return reply;
+        span?.Stop();
     }
 
     /// <summary>A round has one span, which is named after its last statement. Returns null when the round is not traced.</summary>
@@ -72,7 +72,7 @@ internal sealed class DirectSpans(TraceChoice choice, string database)
             choice.Repeat(parent == default(ActivityContext) ? span?.Context ?? parent : parent);
         }
 
-        span?.Stop();
+        Stop(span, reply);
     }
 
     private static bool HasStatements(DirectRound round) => round is { Steps.Count: > 0, OnlyDescribes: false };

@@ -35,7 +35,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public Task? NotificationsArrive => session.NotificationsArrive;
 
-    public byte[]? DirectProfile => session.DirectProfile;
+    public SessionProfile? DirectProfile => session.DirectProfile;
 
     public bool HasPortals => session.HasPortals;
 

@@ -1,7 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -14,23 +13,6 @@ internal static class BucketFunction
     public const string Column = "bucket_id";
 
     private static readonly FunctionDef Definition = new() { Name = Column, Parameters = [SqlType.Any], Result = SqlType.Int8, IsStrict = false };
-
-    /// <summary>The bucket of a distribution key.</summary>
-    /// <param name="key">Values in the order of the distribution's columns.</param>
-    public static int Of(TableDef table, ReadOnlySpan<Datum> key)
-    {
-        IReadOnlyList<int> columns = table.Distribution.Columns;
-        var stored = new MsgPackWriter(64);
-        var hash = new BucketHash();
-        for (int i = 0; i < key.Length; i++)
-        {
-            stored.Clear();
-            TableCodecs.Of(table.Columns[columns[i]]).Write(key[i], stored);
-            hash.Add(stored.WrittenSpan);
-        }
-
-        return hash.Bucket(table.BucketCount);
-    }
 
     /// <summary>The system column of a table's range; null when the range is none of a sharded table.</summary>
     public static BoundCall? ColumnOf(BoundRange range, CatalogSnapshot catalog)
@@ -47,7 +29,7 @@ internal static class BucketFunction
             Definition = Definition,
             ArgumentTypes = [.. key.Select(column => column.Type)],
             ResultType = SqlType.Int8,
-            Body = (values, _) => Datum.Int(Of(table, values)),
+            Body = (values, _) => Datum.Int(BucketHash.OfKey(table, values)),
         };
         return new BoundCall(function, key, SqlType.Int8);
     }

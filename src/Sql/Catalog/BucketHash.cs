@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -16,7 +17,7 @@ public sealed class BucketHash
     [ThreadStatic]
     private static BucketHash? spare;
 
-    private readonly MsgPackWriter bytes = new(64);
+    private readonly MsgPackWriter bytes = new(64), stored = new(64);
 
     /// <summary>The bucket of a row, or of a key of the same fields.</summary>
     /// <param name="tuple">A MessagePack array.</param>
@@ -28,6 +29,23 @@ public sealed class BucketHash
         int bucket = hash.BucketOf(tuple, fields, bucketCount);
         spare = hash.bytes.Length <= KeptBytes ? hash : null;
         return bucket;
+    }
+
+    /// <summary>The bucket of a table's distribution key.</summary>
+    /// <param name="key">Values in the order of the distribution's columns.</param>
+    internal static int OfKey(TableDef table, ReadOnlySpan<Datum> key)
+    {
+        (BucketHash hash, spare) = (spare ?? new(), null);
+        hash.bytes.Clear();
+        for (int i = 0; i < key.Length; i++)
+        {
+            hash.stored.Clear();
+            TableCodecs.Of(table.Columns[table.Distribution.Columns[i]]).Write(key[i], hash.stored);
+            hash.Add(hash.stored.WrittenSpan);
+        }
+
+        spare = hash.bytes.Length <= KeptBytes ? hash : null;
+        return hash.Bucket(table.BucketCount);
     }
 
     /// <summary>As <see cref="Of"/>, for many rows without a new buffer. Forgets the values added so far.</summary>

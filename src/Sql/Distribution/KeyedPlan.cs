@@ -198,7 +198,8 @@ internal sealed class KeyedPlan
             return SpreadTable.AllBuckets;
         }
 
-        var values = new Datum[use.Key.Length];
+        Datum only = default;
+        Span<Datum> values = use.Key.Length == 1 ? new Span<Datum>(ref only) : new Datum[use.Key.Length];
         try
         {
             for (int i = 0; i < values.Length; i++)
@@ -215,7 +216,7 @@ internal sealed class KeyedPlan
                 }
             }
 
-            return BucketFunction.Of(use.Table, values);
+            return BucketHash.OfKey(use.Table, values);
         }
         catch (DbException)
         {

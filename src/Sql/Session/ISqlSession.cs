@@ -152,9 +152,9 @@ public interface ISqlSession : IAsyncDisposable
 
     /// <summary>
     /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>); null when its statements cannot be direct ones.
-    /// Null in a transaction, too. The same array as long as nothing changes.
+    /// Null in a transaction, too. The same object as long as nothing changes.
     /// </summary>
-    byte[]? DirectProfile => null;
+    SessionProfile? DirectProfile => null;
 
     /// <summary>True when it has a cursor or portal, whose name a direct round might use.</summary>
     bool HasPortals => false;

@@ -20,12 +20,15 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
     public PreparedStatement? Find(string name) => byName.GetValueOrDefault(name);
 
     /// <summary>Takes the place of one with the same name. 53200 when there is no memory left for it.</summary>
-    public void Put(PreparedStatement statement)
+    public void Put(PreparedStatement statement) => Put(statement.Name, statement);
+
+    /// <summary>The same under another name. A rented session has one statement for all clients that have prepared its text.</summary>
+    public void Put(string name, PreparedStatement statement)
     {
-        Remove(statement.Name);
+        Remove(name);
         statement.Keep(memory);
-        byName.Add(statement.Name, statement);
-        Changed?.Invoke(statement.Name, true);
+        byName.Add(name, statement);
+        Changed?.Invoke(name, true);
         counts?.Count(SqlEvent.StatementOpened);
     }
 
@@ -44,10 +47,10 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe? counts)
 
     public void Clear()
     {
-        foreach (PreparedStatement statement in byName.Values)
+        foreach ((string name, PreparedStatement statement) in byName)
         {
             statement.Release(memory);
-            Changed?.Invoke(statement.Name, false);
+            Changed?.Invoke(name, false);
         }
 
         counts?.Count(SqlEvent.StatementClosed, byName.Count);

@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 public sealed partial class SqlSession
 {
     /// <inheritdoc/>
-    public byte[]? DirectProfile => Handover.DirectProfile;
+    public SessionProfile? DirectProfile => Handover.DirectProfile;
 
     /// <inheritdoc/>
     public bool HasPortals => portals.Count > 0;

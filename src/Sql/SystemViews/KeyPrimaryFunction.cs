@@ -44,7 +44,7 @@ internal static class KeyPrimaryFunction
             key[i] = AsStored(arguments[i + 1], types[i + 1], columns[i], context);
         }
 
-        return cluster.PrimaryOf(table.Tier, BucketFunction.Of(table, key));
+        return cluster.PrimaryOf(table.Tier, BucketHash.OfKey(table, key));
     }
 
     private static TableDef TableOf(uint oid, ISystemAccess session)

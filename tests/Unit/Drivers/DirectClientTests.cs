@@ -16,7 +16,7 @@ public sealed class DirectClientTests : IAsyncLifetime
     private const string Write = "update t set n = 1 where id = 1", Read = "select n from t where id = 1";
 
     private static readonly RestingSession Session =
-        new(Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
+        new(SessionProfile.Of(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
 
     private static readonly BlockState Begun = new(Guid.NewGuid(), DateTimeOffset.UnixEpoch, false) { Parts = [new("a", 1, true)] };
     private static readonly byte[] Updated = Message('C', "UPDATE 1");

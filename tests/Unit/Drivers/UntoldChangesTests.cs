@@ -11,7 +11,7 @@ namespace Picodata.Unit.Drivers;
 public sealed class UntoldChangesTests
 {
     private static readonly RestingSession Session =
-        new(Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
+        new(SessionProfile.Of(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []), HasBlocks: true, Key: 1, ProcessId: 1);
 
     [Fact]
     public void A_long_unnamed_statement_counts_in_memory_until_it_is_replaced()
@@ -43,6 +43,7 @@ public sealed class UntoldChangesTests
     {
         byte[] messages = new Frames().Message('P', Encoding.ASCII.GetBytes($"\0{new string(' ', length)}\0\0\0"))
             .Message('B', new byte[8]).Message('E', new byte[5]).Message('S', []).ToArray();
-        return DirectRound.Read(new ReadOnlySequence<byte>(messages), Session, _ => null, mayName: false, LargeRoom.LargeBytes)!;
+        var known = new KnownStatements(new UntoldChanges(), _ => null);
+        return DirectRound.Read(new ReadOnlySequence<byte>(messages), Session, known, mayName: false, LargeRoom.LargeBytes)!;
     }
 }

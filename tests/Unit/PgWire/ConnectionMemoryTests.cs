@@ -45,6 +45,15 @@ public sealed class ConnectionMemoryTests
     }
 
     [Fact]
+    public void Names_that_share_a_slot_keep_their_own_strings()
+    {
+        var names = new NameCache(slots: 1);
+        string[] given = ["S_1", "S_2", "S_1", "S_12", "a longer name"];
+
+        Assert.Equal(given, given.Select(name => names.Get(System.Text.Encoding.UTF8.GetBytes(name), ClientEncoding.Utf8)));
+    }
+
+    [Fact]
     public async Task A_relayed_session_forgets_the_names_that_came_and_went_between_two_notes()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();

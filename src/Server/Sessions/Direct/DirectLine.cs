@@ -37,7 +37,7 @@ internal sealed class DirectLine
     /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
     public ValueTask<DirectReply> SendAsync(DirectRequest request)
     {
-        var statement = new Waiting(request.MayCommit, request.Receiver);
+        var statement = new Waiting(request);
         long number;
         lock (gate)
         {
@@ -51,7 +51,7 @@ internal sealed class DirectLine
         }
 
         frames.Write(DirectFrame.Run, number, request, DirectRequests.Write);
-        frames.Send();
+        frames.SendSoon();
         return new ValueTask<DirectReply>(statement.Task);
     }
 
@@ -148,7 +148,7 @@ internal sealed class DirectLine
         }
     }
 
-    private sealed class Waiting(bool writes, IAnswerReceiver? receiver) : TaskCompletionSource<DirectReply>
+    private sealed class Waiting(DirectRequest request) : TaskCompletionSource<DirectReply>
     {
         private bool hasPieces, isLost;
 
@@ -158,7 +158,7 @@ internal sealed class DirectLine
         {
             lock (this)
             {
-                if (isLost || receiver is null)
+                if (isLost || request.Receiver is not { } receiver)
                 {
                     return System.Threading.Tasks.Task.FromResult(false);
                 }
@@ -176,15 +176,11 @@ internal sealed class DirectLine
                 isLost = true;
             }
 
-            if (writes)
-            {
-                SetException(new DbException(
-                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "check whether its changes were applied before running it again"));
-            }
-            else
-            {
-                SetResult(default);
-            }
+            SetResult(!request.MayCommit ? default : DirectReply.Of(
+                new DbException(
+                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}",
+                    hint: "check whether its changes were applied before running it again"),
+                request.Profile.Encoding));
         }
     }
 }

@@ -29,7 +29,7 @@ internal static class DirectReplies
                 HasError = reader.ReadBoolean(),
                 Change = reader.AtEnd
                     ? null
-                    : new SessionChange(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), (Discards)reader.ReadInt64()),
+                    : new SessionChange(reader.ReadBinary().ToArray(), new(reader.ReadBinary().ToArray()), (Discards)reader.ReadInt64()),
             };
     }
 
@@ -48,7 +48,7 @@ internal static class DirectReplies
             if (reply.Change is { } change)
             {
                 writer.WriteBinary(change.Settings);
-                writer.WriteBinary(change.Profile);
+                writer.WriteBinary(change.Profile.Bytes);
                 writer.WriteInt64((long)change.Discards);
             }
 

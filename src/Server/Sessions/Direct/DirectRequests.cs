@@ -9,12 +9,19 @@ namespace Picodata.Server;
 /// <summary>A <see cref="DirectRequest"/> in the body of a frame.</summary>
 internal static class DirectRequests
 {
+    private const int Slots = 512, LongestKept = 2048;
+
+    /// <summary>Each request carries its profile and the texts of its prepared statements. Most are those of earlier ones.</summary>
+    private static readonly DecodedCache<SessionProfile> Profiles = new(Slots, LongestKept, static bytes => new(bytes.ToArray()));
+
+    private static readonly DecodedCache<DirectText> Texts = new(Slots, LongestKept, ReadText);
+
     /// <summary>Reads the current frame, which <see cref="Write"/> has written, and keeps nothing of its bytes.</summary>
     public static DirectRequest Read(DirectFrames frames)
     {
         var reader = new MsgPackReader(frames.Body);
         bool mayStream = reader.ReadBoolean();
-        return new DirectRequest(reader.ReadBinary().ToArray(), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
+        return new DirectRequest(Profiles.Get(reader.ReadBinary()), reader.ReadBinary().ToArray(), DirectValues.ReadBlock(ref reader))
         {
             Receiver = mayStream ? new PieceSender(frames, frames.Number) : null,
             LockTicket = reader.ReadInt64(),
@@ -22,8 +29,7 @@ internal static class DirectRequests
                 reader.TryReadNil() ? null : (int)reader.ReadInt64(),
                 reader.ReadString() is [_, ..] address ? address : null,
                 reader.ReadBoolean()),
-            Prepared = DirectValues.ReadList(ref reader, static (ref from) =>
-                (from.ReadString(), new DirectText(from.ReadString(), ReadIds(ref from), (ulong)from.ReadInt64()))),
+            Prepared = DirectValues.ReadList(ref reader, static (ref from) => (from.ReadString(), Texts.Get(from.ReadRaw()))),
             Expected = (ReadIds(ref reader), reader.TryReadNil() ? null : (int)reader.ReadInt64()),
             Drawn = DirectValues.ReadDrawn(ref reader) is [var drawn] ? drawn : null,
             Describes = DirectValues.ReadList(ref reader, static (ref from) => from.ReadString()).FirstOrDefault(),
@@ -44,7 +50,7 @@ internal static class DirectRequests
     public static void Write(DirectRequest request, MsgPackWriter writer)
     {
         writer.WriteBoolean(request.MayStream);
-        writer.WriteBinary(request.Profile);
+        writer.WriteBinary(request.Profile.Bytes);
         writer.WriteBinary(request.Messages.Span);
         writer.WriteBlock(request.Block);
         writer.WriteInt64(request.LockTicket);
@@ -54,9 +60,7 @@ internal static class DirectRequests
         writer.WriteList(request.Prepared, static (to, statement) =>
         {
             to.WriteString(statement.Name);
-            to.WriteString(statement.Text.Sql);
-            WriteIds(to, statement.Text.ParameterOids!);
-            to.WriteInt64((long)statement.Text.Shape);
+            WriteText(to, statement.Text);
         });
         WriteIds(writer, request.Expected.Spaces);
         writer.WriteInt64OrNil(request.Expected.Bucket);
@@ -76,6 +80,22 @@ internal static class DirectRequests
         writer.WriteInt64((long)request.Action);
         writer.WriteInt64(request.KeptStatements);
         writer.WriteString(Traces.Current?.Id ?? "");
+    }
+
+    private static DirectText ReadText(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        reader.ReadArrayHead();
+        return new DirectText(reader.ReadString(), ReadIds(ref reader), reader.ReadUInt64());
+    }
+
+    /// <summary>Appends one array, whose bytes are the text's key in the cache of the other side.</summary>
+    private static void WriteText(MsgPackWriter writer, DirectText text)
+    {
+        writer.WriteArrayHead(3 + text.ParameterOids!.Length);
+        writer.WriteString(text.Sql);
+        WriteIds(writer, text.ParameterOids);
+        writer.WriteUInt64(text.Shape);
     }
 
     private static uint[] ReadIds(ref MsgPackReader reader) => DirectValues.ReadList(ref reader, static (ref from) => from.ReadUInt32());

@@ -61,7 +61,7 @@ internal static class BucketText
             keys = keys.SelectMany(key => values.Select(value => (Datum[])[.. key, value]));
         }
 
-        return isKnown && count <= MostKeys ? [.. keys.Select(key => BucketFunction.Of(table, key))] : null;
+        return isKnown && count <= MostKeys ? [.. keys.Select(key => BucketHash.OfKey(table, key))] : null;
     }
 
     /// <summary>The constants that one of the conditions allows; empty when they are parameters; null when none bounds the expression.</summary>

@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Prepares the statements of a rented session's clients, and keeps them for later rounds. Clients with one profile usually run the
-/// same statements.
+/// same statements, but most drivers give them other names on each connection. So they are kept by their texts.
 /// </summary>
 internal sealed class ClientStatements(SessionCore core, SessionPlans plans, PreparedStatements preparer)
 {
@@ -19,50 +19,33 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
     /// <summary>The memory of the kept statements, without their plans.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>
-    /// Gives the session a statement under its client's name. Refuses the round unless it gets the types and columns that the client
-    /// relies on.
-    /// </summary>
-    public ValueTask<PreparedStatement> AddAsync(string name, DirectText text)
+    /// <summary>Returns null when the text has to be prepared.</summary>
+    public PreparedStatement? Find(DirectText text)
     {
-        if (!ReferenceEquals(basis.Catalog, core.Transaction.Catalog) || !ReferenceEquals(basis.Plans, plans.Cache))
+        (CatalogState catalog, PlanCache cache) = (core.Transaction.Catalog, plans.Cache);
+        if (!ReferenceEquals(basis.Catalog, catalog) || !ReferenceEquals(basis.Plans, cache))
         {
             Clear();
-            basis = (core.Transaction.Catalog, plans.Cache);
-        }
-
-        if (!kept.TryGetValue(new Key(name, text), out PreparedStatement? statement))
-        {
-            return PrepareAsync(name, text);
+            basis = (catalog, cache);
         }
 
         // A DO block is planned when it first runs, and would keep that moment's value of a literal such as 'now'.
-        if (statement.Block?.Statements.Exists(step => step.Plan is { IsOfMoment: true }) == true)
+        if (kept.TryGetValue(new Key(text), out PreparedStatement? statement)
+            && statement.Block?.Statements.Exists(step => step.Plan is { IsOfMoment: true }) == true)
         {
             Clear();
-            return PrepareAsync(name, text);
+            return null;
         }
 
-        if (core.Statements.Find(name) != statement)
-        {
-            core.Statements.Put(statement);
-        }
-
-        return new(statement);
+        return statement;
     }
 
-    public void Clear()
-    {
-        foreach (PreparedStatement statement in kept.Values)
-        {
-            statement.Release(core.Share);
-        }
-
-        kept.Clear();
-        Bytes = 0;
-    }
-
-    private async ValueTask<PreparedStatement> PrepareAsync(string name, DirectText text)
+    /// <summary>
+    /// Call this when <see cref="Find"/> has given null. Refuses the round unless the statement gets the types and columns that the
+    /// client relies on.
+    /// </summary>
+    /// <param name="name">The client's. The session has the statement under it afterwards.</param>
+    public async ValueTask<PreparedStatement> PrepareAsync(string name, DirectText text)
     {
         if (plans.Find(text.PlanKey) is null && !BriefPlans.IsBriefCommand(text.Sql))
         {
@@ -82,7 +65,7 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
             }
 
             statement.Keep(core.Share);
-            kept.Add(new Key(name, text), statement);
+            kept.Add(new Key(text), statement);
             Bytes += statement.Bytes;
             return statement;
         }
@@ -92,12 +75,23 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
         }
     }
 
-    /// <summary>Its hash leaves most of the texts out, because comparing them costs less than hashing them.</summary>
-    private readonly record struct Key(string Name, DirectText Text)
+    public void Clear()
     {
-        public bool Equals(Key other) => Name == other.Name && Text.Shape == other.Text.Shape && Text.Sql == other.Text.Sql
+        foreach (PreparedStatement statement in kept.Values)
+        {
+            statement.Release(core.Share);
+        }
+
+        kept.Clear();
+        Bytes = 0;
+    }
+
+    /// <summary>Its hash leaves most of the texts out, because comparing them costs less than hashing them.</summary>
+    private readonly record struct Key(DirectText Text)
+    {
+        public bool Equals(Key other) => Text.Shape == other.Text.Shape && Text.Sql == other.Text.Sql
             && Text.ParameterOids.AsSpan().SequenceEqual(other.Text.ParameterOids);
 
-        public override int GetHashCode() => (int)Text.Shape ^ Text.Sql.Length ^ (Name is [.., var last] ? last << 16 : 0);
+        public override int GetHashCode() => (int)Text.Shape ^ Text.Sql.Length;
     }
 }

@@ -21,10 +21,10 @@ internal sealed class DirectHandover(
     /// <summary>Bytes. Each direct statement carries the profile.</summary>
     private const int LongestProfile = 4096;
 
-    private (int OfSettings, byte[]? Bytes) profile = (-1, null);
+    private (int OfSettings, SessionProfile? Made) profile = (-1, null);
     private (int OfSettings, byte[] Bytes) settingsState = (-1, []);
 
-    public byte[]? DirectProfile
+    public SessionProfile? DirectProfile
     {
         get
         {
@@ -35,12 +35,12 @@ internal sealed class DirectHandover(
 
             if (profile.OfSettings != settings.Version)
             {
-                byte[]? now = MakeProfile();
-                profile = (settings.Version, now is not null && now.AsSpan().SequenceEqual(profile.Bytes) ? profile.Bytes : now);
+                SessionProfile? now = MakeProfile();
+                profile = (settings.Version, Equals(now, profile.Made) ? profile.Made : now);
             }
 
             // A temporary table may have the name of another table.
-            return transaction.Catalog.Catalog.Path.Temporary is null ? profile.Bytes : null;
+            return transaction.Catalog.Catalog.Path.Temporary is null ? profile.Made : null;
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class DirectHandover(
         }
     }
 
-    private byte[]? MakeProfile()
+    private SessionProfile? MakeProfile()
     {
         if (!settings.GetBool("direct_statements") || transaction.Isolation == IsolationLevel.Serializable)
         {
@@ -144,8 +144,8 @@ internal sealed class DirectHandover(
 
         IEnumerable<(string Name, string Value)> travelling = settings.Stored()
             .Where(setting => SettingDef.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
-        return Profiles.Write(
-            login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
+        var made = SessionProfile.Of(login.UserId, login.DatabaseOid, login.Options.Database, travelling);
+        return made.Bytes.Length <= LongestProfile ? made : null;
     }
 
     private static PreparedStatement Failed(string name, DirectText text, DbException failure, (DirectText, ToldTypes?)? retry = null) =>

@@ -16,7 +16,7 @@ public sealed class DirectSessions
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
-    private readonly Dictionary<byte[], Stack<RentedSession>> idle = new(SameBytes.Instance);
+    private readonly Dictionary<SessionProfile, Stack<RentedSession>> idle = [];
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int idleCount;
     private long idleBytes;
@@ -38,9 +38,8 @@ public sealed class DirectSessions
     public RoundStops Stops { get; }
 
     /// <summary>A session for one round; null when the engine ends, or does not know the user or a setting.</summary>
-    /// <param name="profile">What <see cref="ISqlSession.DirectProfile"/> has given; not changed any more.</param>
     /// <param name="block">The client's open block; null for none.</param>
-    public RentedSession? Rent(byte[] profile, BlockState? block)
+    public RentedSession? Rent(SessionProfile profile, BlockState? block)
     {
         RentedSession? session = Take(profile);
         if (session?.TryEnter(block) == false)
@@ -52,7 +51,7 @@ public sealed class DirectSessions
         return session;
     }
 
-    internal void GiveBack(byte[] profile, RentedSession session)
+    internal void GiveBack(SessionProfile profile, RentedSession session)
     {
         lock (gate)
         {
@@ -89,7 +88,7 @@ public sealed class DirectSessions
         }
     }
 
-    private RentedSession? Take(byte[] profile)
+    private RentedSession? Take(SessionProfile profile)
     {
         lock (gate)
         {
@@ -123,13 +122,12 @@ public sealed class DirectSessions
         }
     }
 
-    private RentedSession? Open(byte[] profile)
+    private RentedSession? Open(SessionProfile profile)
     {
-        (uint login, uint databaseOid, string database, List<(string, string)> settings) = Profiles.Read(profile);
         try
         {
-            return engine.State.Users.Find(login) is { } user
-                ? new RentedSession(new SessionCore(engine, new(user.Name, database), user, databaseOid, isRented: true), profile, settings)
+            return engine.State.Users.Find(profile.Login) is { } user
+                ? new(new SessionCore(engine, new(user.Name, profile.Database), user, profile.DatabaseOid, isRented: true), profile)
                 : null;
         }
         catch (DbException)

@@ -63,63 +63,15 @@ public sealed class KeyFinder
     /// <summary>This instance's own. It is open until the session is given back.</summary>
     public Storage.Database Database => core.Engine.Database;
 
-    /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known.</summary>
+    /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known. It may throw.</summary>
     /// <param name="name">That of a named prepared statement; else null.</param>
-    public async ValueTask<HomeReason?> AddAsync(DirectText text, string? name)
-    {
-        // The session would take the text of an unnamed statement for one in standard form.
-        if (changesPath || BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings)
-            || (core.Evaluation.Types.Rules.ArePostgres && !ReferenceEquals(PostgresText.ToStandard(text.Sql), text.Sql)))
-        {
-            return HomeReason.Command;
-        }
+    public ValueTask<HomeReason?> AddAsync(DirectText text, string? name) => changesPath ? new(HomeReason.Command)
+        : name is not null && statements.Find(text) is { } kept ? new(Add(kept.Planned))
+        : PlanAndAddAsync(text, name);
 
-        if (!hasLimit)
-        {
-            hasLimit = true;
-            // No cancel reaches the planning here.
-            core.Work.Watch!.Begin(static age => age >= RoundWatch.LimitedTime ? HomeReason.TooLong : null);
-        }
-
-        try
-        {
-            if (name is not null)
-            {
-                PlannedStatement prepared = (await statements.AddAsync(name, text).ConfigureAwait(false)).Planned;
-                if (prepared.Plan is { } its)
-                {
-                    return Add(its, null);
-                }
-
-                AddCommand(prepared.Statement);
-                return null;
-            }
-
-            if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
-                && (plans.KeptPlan()?.Plan ?? await PlanAsync(null).ConfigureAwait(false)) is { WantsConstants: false } plan
-                && plans.TryTakeLiterals(plan, out Datum[] literals))
-            {
-                return Add(plan, literals);
-            }
-
-            string? head = InsertHead.Of(text.Sql);
-            if (head is not null || text is { IsLong: true, ParameterOids: null })
-            {
-                // In the cache, the plans of such texts would displace many others.
-                HasOwnPlan = true;
-                return await AddParsedAsync(head is null ? text : new DirectText(head, null), key: null).ConfigureAwait(false);
-            }
-
-            string key = text.PlanKey;
-            return plans.Find(key) is { HasOldStatistics: false } kept
-                ? Add(kept, text.ParameterOids is null ? [] : null)
-                : await AddParsedAsync(text, key).ConfigureAwait(false);
-        }
-        catch (Exception wrong) when (HomeReasons.Of(wrong) is { } reason)
-        {
-            return core.Refusal!.Reason ?? (core.Refusal.IsRefused ? HomeReason.Function : reason);
-        }
-    }
+    /// <summary>Why the home has to run a round for which a call has thrown. Null for an internal error.</summary>
+    public HomeReason? RefusalAfter(Exception error) =>
+        HomeReasons.Of(error) is { } reason ? core.Refusal!.Reason ?? (core.Refusal.IsRefused ? HomeReason.Function : reason) : null;
 
     /// <summary>Draws the value that a statement's key needs. Null when the home has to do that, or would refuse the statement.</summary>
     public async ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows)
@@ -178,6 +130,59 @@ public sealed class KeyFinder
         core.Work.Watch!.End();
         HasCommands = BeginsBlock = HasCalls = HasHomeCommands = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
         MayStream = mayBeRefusedLate = HasOwnPlan = false;
+    }
+
+    private async ValueTask<HomeReason?> PlanAndAddAsync(DirectText text, string? name)
+    {
+        // The session would take the text of an unnamed statement for one in standard form. That of a named one is in it already.
+        if (name is null && (BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings)
+            || (core.Evaluation.Types.Rules.ArePostgres && !ReferenceEquals(PostgresText.ToStandard(text.Sql), text.Sql))))
+        {
+            return HomeReason.Command;
+        }
+
+        if (!hasLimit)
+        {
+            hasLimit = true;
+            // No cancel reaches the planning here.
+            core.Work.Watch!.Begin(static age => age >= RoundWatch.LimitedTime ? HomeReason.TooLong : null);
+        }
+
+        if (name is not null)
+        {
+            return Add((await statements.PrepareAsync(name, text).ConfigureAwait(false)).Planned);
+        }
+
+        if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
+            && (plans.KeptPlan()?.Plan ?? await PlanAsync(null).ConfigureAwait(false)) is { WantsConstants: false } plan
+            && plans.TryTakeLiterals(plan, out Datum[] literals))
+        {
+            return Add(plan, literals);
+        }
+
+        string? head = InsertHead.Of(text.Sql);
+        if (head is not null || text is { IsLong: true, ParameterOids: null })
+        {
+            // In the cache, the plans of such texts would displace many others.
+            HasOwnPlan = true;
+            return await AddParsedAsync(head is null ? text : new DirectText(head, null), key: null).ConfigureAwait(false);
+        }
+
+        string key = text.PlanKey;
+        return plans.Find(key) is { HasOldStatistics: false } kept
+            ? Add(kept, text.ParameterOids is null ? [] : null)
+            : await AddParsedAsync(text, key).ConfigureAwait(false);
+    }
+
+    private HomeReason? Add(PlannedStatement prepared)
+    {
+        if (prepared.Plan is { } plan)
+        {
+            return Add(plan, null);
+        }
+
+        AddCommand(prepared.Statement);
+        return null;
     }
 
     private HomeReason? Add(CachedPlan plan, Datum[]? parameters)

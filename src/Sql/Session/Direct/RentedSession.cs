@@ -20,10 +20,9 @@ public sealed class RentedSession
     private readonly ClientStatements statements;
     private readonly Func<TimeSpan, HomeReason?> obstacleAfter;
     private readonly RoutineCalls calls;
-    private readonly byte[] profile;
+    private readonly SessionProfile profile;
 
-    /// <param name="adopted">The settings of the client's profile.</param>
-    internal RentedSession(SessionCore core, byte[] profile, List<(string Name, string Value)> adopted)
+    internal RentedSession(SessionCore core, SessionProfile profile)
     {
         (this.core, this.profile, admission, round, refusal) = (core, profile, core.Direct!, core.Round!, core.Refusal!);
         (parts, obstacleAfter) = (new SessionParts(core), round.ObstacleAfter);
@@ -34,7 +33,7 @@ public sealed class RentedSession
         reader = new PortalReader(Sql, parts.Portals, portals, refusal, core.Work.Watch!);
         statements = new ClientStatements(core, parts.Plans, parts.Prepared);
         Keys = new KeyFinder(core, parts.Plans, parts.Rights, statements);
-        adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
+        profile.Settings.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
     }
 
     /// <summary>Give it messages only within <see cref="RunAsync"/>.</summary>
@@ -71,9 +70,9 @@ public sealed class RentedSession
             core.Carried!.Begin(terms.Settings);
             core.Sequences.NoteDraws(terms.Taken, []);
             admission.Begin(terms, watch, core.Transaction, core.Login.UserId);
-            for (int i = 0; i < terms.Prepared.Length; i++)
+            foreach ((string name, DirectText text) in terms.Prepared)
             {
-                await statements.AddAsync(terms.Prepared[i].Name, terms.Prepared[i].Text).ConfigureAwait(false);
+                core.Statements.Put(name, statements.Find(text) ?? await statements.PrepareAsync(name, text).ConfigureAwait(false));
             }
 
             await messages().ConfigureAwait(false);

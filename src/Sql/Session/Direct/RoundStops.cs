@@ -35,5 +35,6 @@ public sealed class RoundStops(TimeProvider time)
     /// <summary>Stops all rounds from now on.</summary>
     internal void AddAll() => stopsAll = true;
 
-    internal bool Take(long ticket) => asked.TryRemove(ticket, out _);
+    /// <summary>Every round asks. A look takes no lock, and a removal does.</summary>
+    internal bool Take(long ticket) => asked.ContainsKey(ticket) && asked.TryRemove(ticket, out _);
 }

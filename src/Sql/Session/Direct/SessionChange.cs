@@ -19,7 +19,7 @@ public enum Discards
 /// </summary>
 /// <param name="Settings">The new <see cref="SessionState.Settings"/>.</param>
 /// <param name="Profile">The <see cref="ISqlSession.DirectProfile"/> that they give.</param>
-public sealed record SessionChange(byte[] Settings, byte[] Profile, Discards Discards)
+public sealed record SessionChange(byte[] Settings, SessionProfile Profile, Discards Discards)
 {
     /// <summary>This change and an earlier one together.</summary>
     public SessionChange After(SessionChange? earlier) => this with { Discards = Discards | (earlier?.Discards ?? Discards.None) };

@@ -13,7 +13,7 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>An owner answers with an error, or lets a function catch it, only when the home would have raised it too.</summary>
 public sealed class RentedRoundTests : IAsyncLifetime
 {
-    private static readonly byte[] Profile = Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+    private static readonly SessionProfile Profile = SessionProfile.Of(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
     private SpreadPlaces places = null!;
 
@@ -116,13 +116,15 @@ public sealed class RentedRoundTests : IAsyncLifetime
     private async Task<DirectReply> RunAsync(string sql, OpenTicket ticket, bool mayTravel = false)
     {
         RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
+        RentedRound round = RentedRound.Of(session);
         try
         {
             var request = new DirectRequest(Profile, new Frames().Query(sql).ToArray(), null) { MayCommit = true, MayTravel = mayTravel };
-            return await RentedRound.Of(session).RunAsync(request, ticket, null, default);
+            return round.ReplyTo(await round.RunAsync(request, ticket, null, default));
         }
         finally
         {
+            round.End();
             session.GiveBack();
         }
     }

@@ -15,7 +15,7 @@ public sealed class RentedSessionTests : IAsyncLifetime
     private const string Add = "update t set n = n + 1 where id = 1";
     private const string Long = "select sum(g) from t, generate_series(1, 9) g where id = 1";
 
-    private static readonly byte[] Profile = Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+    private static readonly SessionProfile Profile = SessionProfile.Of(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
 
     private readonly ManualTime time = new();
     private SpreadPlaces places = null!;
@@ -151,6 +151,38 @@ public sealed class RentedSessionTests : IAsyncLifetime
         session.GiveBack();
 
         Assert.Equal(HomeReason.Unavailable, outcome.Refusal);
+    }
+
+    [Fact]
+    public async Task Clients_share_a_prepared_text_under_any_names()
+    {
+        await using ISqlSession client = places.Bench.Session();
+        await client.ParseAsync("own", Add, [], default);
+        DirectText text = client.TextOf("own")!.Text;
+        var statements = new HashSet<IPreparedStatement>();
+
+        foreach (string[] names in (string[][])[["a"], ["b", "c"]])
+        {
+            RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
+            var terms = new RoundTerms(new OpenTicket(), [.. names.Select(name => (name, text))], MayCommit: true);
+            RoundOutcome outcome = await session.RunAsync(terms, async () =>
+            {
+                Assert.All(((string[])["a", "b", "c"]).Except(names), other => Assert.Null(session.Sql.TextOf(other)));
+                foreach (string name in names)
+                {
+                    statements.Add(session.Sql.GetStatement(name));
+                    IPortal portal = await session.Sql.BindAsync("", name, [], [], default);
+                    await session.Sql.ExecuteAsync(portal, 0, new TextOutput(client), default);
+                }
+
+                await session.Sql.SyncAsync(new TextOutput(client), default);
+            });
+            session.GiveBack();
+            Assert.Null(outcome.Refusal);
+        }
+
+        Assert.Single(statements);
+        Assert.Equal("(3)", await admin.RunAsync("select n from t"));
     }
 
     [Fact]

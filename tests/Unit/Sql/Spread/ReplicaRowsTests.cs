@@ -157,7 +157,7 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
     /// <summary>True when the replica answers a statement.</summary>
     private async Task<bool> RunsAsync(string sql, Func<Task>? afterPlanning = null)
     {
-        byte[] profile = Profiles.Write(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
+        SessionProfile profile = SessionProfile.Of(UserCatalog.Admin, DatabaseDef.FirstOid, "picodata", []);
         RentedSession session = places.Engines["owner1"].Direct.Rent(profile, block: null)!;
         try
         {
