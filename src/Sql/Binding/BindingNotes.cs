@@ -12,6 +12,9 @@ internal sealed class BindingNotes
     /// <summary>The names of the written calls that are not of stored functions. A constant may have taken such a call's place.</summary>
     public List<string> BuiltInCalls { get; } = [];
 
+    /// <summary>The same for the built-in operators, apart from the comparisons of integers and texts.</summary>
+    public List<Functions.FunctionDef> BuiltInOperators { get; } = [];
+
     /// <summary>The written operators that are users' ones, with the types that their operands are brought to.</summary>
     public Dictionary<Expr, (StoredOperator Operator, IReadOnlyList<SqlType> Operands)> Operators { get; } =
         new(ReferenceEqualityComparer.Instance);

@@ -18,6 +18,7 @@ internal static class OperatorBinder
 
         BoundExpression operand = operands[0];
         ResolvedFunction function = AtPosition(() => OperatorTable.ResolvePrefix(x.Operator, operand.Type), x.Position);
+        frame.Context.Notes?.BuiltInOperators.Add(function.Definition);
         operand = Coercion.Implicit(frame.Context, operand, function.ArgumentTypes[0], x.Operand.Position);
         return ConstantFolding.FoldArithmetic(
             frame.Context, new BoundCall(function, [operand], function.ResultType) { Operator = x.Operator }, x);
@@ -60,6 +61,7 @@ internal static class OperatorBinder
         left = CharPadding.ForPattern(name, left);
         ResolvedFunction function = SameTyped(name, left.Type, right.Type)
             ?? AtPosition(() => OperatorTable.Resolve(name, left.Type, right.Type), position);
+        context.Notes?.BuiltInOperators.Add(function.Definition);
         left = Coercion.Implicit(context, left, function.ArgumentTypes[0], leftPosition > 0 ? leftPosition : position);
         right = Coercion.Implicit(context, right, function.ArgumentTypes[1], rightPosition > 0 ? rightPosition : position);
         if (comparison is { } same && SameOrder(left.Type, right.Type))

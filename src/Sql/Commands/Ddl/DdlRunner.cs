@@ -114,7 +114,7 @@ internal sealed class DdlRunner(
 
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
-        UpgradeTexts? texts = UpgradeTexts.Before(context);
+        context.NewTexts = UpgradeTexts.Before(context);
         string tag;
         try
         {
@@ -124,6 +124,10 @@ internal sealed class DdlRunner(
             }
 
             context.LockChanges();
+            if (context.NewTexts is not null)
+            {
+                context.Reload();
+            }
         }
         catch (Exception error) when (StatementLocks.MayComeFromOthers(error) && ++doubts <= MostDoubts)
         {
@@ -143,7 +147,6 @@ internal sealed class DdlRunner(
         }
 
         bool isShared = current.WriteCount > written && !TemporaryChange.Is(statement, context, before);
-        (isShared ? texts : null)?.CheckNew(context);
         transaction.EndStatement();
         transaction.MarkDdl(context.AuditedChanges, isShared);
         return tag;

@@ -38,7 +38,11 @@ internal static class TableRewrite
     /// <param name="readsRows">False to check only that it is a condition over the table.</param>
     public static void CheckRows(DdlContext context, TableDef table, string constraint, Expr condition, CodeOwner owner, bool readsRows = true)
     {
-        context.BinderOfTexts().BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
+        void BindCondition(BindOptions? options) =>
+            context.BinderOfTexts(options).BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
+
+        BindCondition(null);
+        context.NewTexts?.CheckEarly(context, table, $"constraint {constraint}", BindCondition);
         var source = new NamedSource(new ObjectName([table.Schema, table.Name]));
         var body = new SelectBody([new SelectItem(new LiteralExpr(Datum.Int(1), SqlType.Int8), null)], [source], new NotExpr(condition));
         var query = new QueryStatement(new Query(null, body, [], new LiteralExpr(Datum.Int(readsRows ? 1 : 0), SqlType.Int8), null, []));

@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Commands;
@@ -11,7 +10,7 @@ internal sealed class UpgradeTexts
 {
     private readonly HashSet<(string What, string Text)> earlier;
 
-    private UpgradeTexts(DdlContext context) => earlier = [.. StoredText.All(context).Select(text => (text.What, text.Text))];
+    private UpgradeTexts(DdlContext context) => earlier = [.. SharedTexts(context).Select(text => (text.What, text.Text))];
 
     /// <summary>Call this before a command runs. Null when all members have this release.</summary>
     public static UpgradeTexts? Before(DdlContext context) => context.MembersKnow(ClusterFeature.LaterFunctions) ? null : new(context);
@@ -19,28 +18,41 @@ internal sealed class UpgradeTexts
     /// <summary>0A000 when the command has stored a text that an earlier member could not bind.</summary>
     public void CheckNew(DdlContext context)
     {
-        context.Reload();
-        foreach (StoredText text in StoredText.All(context).Where(text => !earlier.Contains((text.What, text.Text))))
+        foreach (StoredText text in SharedTexts(context).Where(text => !earlier.Contains((text.What, text.Text))))
         {
-            if (LaterPartsOf(text, context).FirstOrDefault() is { } part)
-            {
-                MemberVersions.Require(context.Transaction, ClusterFeature.LaterFunctions with { Name = $"{part} in {text.What}" });
-            }
+            var notes = new BindingNotes();
+            text.TryBind(context.BinderOfTexts(new BindOptions { Notes = notes }));
+            Refuse(context, notes, text.What);
         }
     }
 
-    private static IEnumerable<string> LaterPartsOf(StoredText text, DdlContext context)
+    /// <summary>The same for an expression that is stored only after all rows were read. A spread table would move for that.</summary>
+    /// <param name="bind">Binds it with the options.</param>
+    public void CheckEarly(DdlContext context, TableDef table, string what, Action<BindOptions> bind)
     {
-        var notes = new BindingNotes();
-        text.TryBind(context.BinderOfTexts(new BindOptions { Notes = notes }));
-        return notes.BuiltInCalls.Where(name => FunctionTable.BuiltIn.OriginOf(name) != FunctionOrigin.Released)
-            .Select(name => $"function {name}").Concat(notes.Values.Values.Select(LaterPartOf).OfType<string>());
+        if (!context.Catalog.SchemaOf(table).IsTemporary)
+        {
+            var notes = new BindingNotes();
+            bind(new BindOptions { Notes = notes });
+            Refuse(context, notes, $"{what} on table {table.Name}");
+        }
     }
 
-    private static string? LaterPartOf(BoundExpression node) => node switch
+    /// <summary>Only this instance uses a temporary table or view.</summary>
+    private static IEnumerable<StoredText> SharedTexts(DdlContext context) =>
+        StoredText.All(context).Where(text => text.Relation is null || !context.Catalog.SchemaOf(text.Relation).IsTemporary);
+
+    private static void Refuse(DdlContext context, BindingNotes notes, string what)
     {
-        { Type: { ComesLast: true } type } => $"type {type.DisplayName}",
-        BoundCall { Operator: { } sign, Function.Definition.Origin: not FunctionOrigin.Released } => $"operator {sign}",
-        _ => null,
-    };
+        string[] later =
+        [
+            .. notes.BuiltInCalls.Where(FunctionTable.BuiltIn.IsLater).Select(name => $"function {name}"),
+            .. notes.Values.Values.Where(value => value.Type.ComesLast).Select(value => $"type {value.Type.DisplayName}"),
+            .. notes.BuiltInOperators.Where(sign => sign.Origin != FunctionOrigin.Released).Select(sign => $"operator {sign.Name}"),
+        ];
+        if (later is [var first, ..])
+        {
+            MemberVersions.Require(context.Transaction, ClusterFeature.LaterFunctions with { Name = $"{first} in {what}" });
+        }
+    }
 }

@@ -16,6 +16,10 @@ internal static class ExtensionFunctions
     public static bool HasName(string name) =>
         name is "gen_random_uuid" || FunctionTable.BuiltIn.OriginOf(name) == FunctionOrigin.Extension;
 
+    /// <summary>True for the functions of extensions that release 0.2.0 has.</summary>
+    public static bool WasReleased(string name) => name is "digest" or "hmac" or "uuid_generate_v3" or "uuid_generate_v4"
+        or "uuid_generate_v5" or "uuid_nil" or "uuid_ns_dns" or "uuid_ns_oid" or "uuid_ns_url" or "uuid_ns_x500";
+
     public static bool Lacks(string name) => Missing.Contains(name);
 
     /// <summary>Call this after the other lists, because some of these functions build on theirs.</summary>

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Unit.Golden;
@@ -80,8 +79,8 @@ public sealed class LaterBuiltInTests
     }
 
     [Theory]
-    [InlineData("create index on t ((sha224(s::bytea)))", "function sha224 in index t_sha224_idx")]
-    [InlineData("create index concurrently i on t (a) where hashtext(s) > 0", "function hashtext in index i")]
+    [InlineData("create index on t ((sha224(s::bytea)))", "function sha224 in an index on table t")]
+    [InlineData("create index concurrently i on t (a) where hashtext(s) > 0", "function hashtext in an index on table t")]
     [InlineData("create view v as select hashtext('constant')", "function hashtext in view v")]
     [InlineData("create view v as select * from normal_rand(3, 0, 1)", "function normal_rand in view v")]
     [InlineData("create view v as select a from t where exists (select where s::macaddr is null)", "type macaddr in view v")]
@@ -92,9 +91,19 @@ public sealed class LaterBuiltInTests
     [InlineData("alter table t add g text generated always as (soundex(s)) stored", "function soundex in column g of table t")]
     [InlineData("create policy p on t using (hashint4(a) > 0)", "function hashint4 in policy p on table t")]
     [InlineData("create domain d as text constraint c check (hashtext(value) > 0)", "function hashtext in constraint c of type d")]
+    [InlineData("alter table t add constraint c check (s % any(array['a']))", "operator % in constraint c on table t")]
+    [InlineData("create view v as select array[1, 2] + 3 as longer", "operator + in view v")]
+    [InlineData("create view v as select # array[a] as n from t", "operator # in view v")]
+    [InlineData("create temp view v as select hashtext('x'); create view public.v as select hashtext('x')", "function hashtext in view v")]
+    [InlineData(
+        "create trigger g before insert on t for each row when (hashint4(new.a) > 0) execute function pass()",
+        "function hashint4 in trigger g on table t")]
     public async Task A_stored_text_has_nothing_that_an_older_member_lacks(string sql, string part)
     {
-        const string setUp = "create table t (a int primary key, s text); create view seen as select a from t";
+        const string setUp = """
+            create table t (a int primary key, s text); create view seen as select a from t;
+            create function pass() returns trigger language plpgsql as $$ begin return new; end $$
+            """;
         await using SqlServer mixed = await SqlServer.StartAsync(version: "0.2.0"), upgraded = await SqlServer.StartAsync();
         await mixed.RunAsync(setUp);
         await upgraded.RunAsync(setUp);
@@ -106,6 +115,19 @@ public sealed class LaterBuiltInTests
         await upgraded.RunAsync(sql);
     }
 
+    /// <summary>A spread table's rows would have come to the home for that. Here the first row would give 22012.</summary>
+    [Theory]
+    [InlineData("create index on t ((hashint4(1 / a)))")]
+    [InlineData("alter table t add check (hashint4(1 / a) > 0)")]
+    [InlineData("alter table t add g int generated always as (hashint4(1 / a)) stored")]
+    public async Task Such_a_text_is_refused_before_any_row_is_read(string sql)
+    {
+        await using SqlServer server = await SqlServer.StartAsync(version: "0.2.0");
+        await server.RunAsync("create table t (a int primary key); insert into t values (0)");
+
+        Assert.Equal(SqlStates.FeatureNotSupported, (await Assert.ThrowsAsync<DbException>(() => server.RunAsync(sql))).SqlState);
+    }
+
     [Fact]
     public async Task A_cluster_with_an_older_member_stores_texts_with_released_and_stored_functions()
     {
@@ -114,10 +136,10 @@ public sealed class LaterBuiltInTests
 
         await client.RunAsync("""
             create function textcat(text, text) returns text language sql immutable as $$select $2 || $1$$;
-            create table t (a int primary key check (a % 2 = 1), s text default upper('x'));
+            create table t (a int primary key check (a % 2 = 1), s text default upper('x'), u uuid default uuid_generate_v4());
             create view v as select textcat(s, 'y') as joined from t;
             create temporary view own as select hashtext(s) from t;
-            insert into t (a) values (1)
+            insert into t (a) values (1); alter table t rename to u
             """);
 
         Assert.Equal("(yX)", await client.RunAsync("select joined from v"));
@@ -125,16 +147,17 @@ public sealed class LaterBuiltInTests
 
     /// <summary>The file has the names in pg_proc of 0.2.0. An unmarked later function would hide a user's own one.</summary>
     [Fact]
-    public async Task Each_function_that_the_last_release_lacked_is_marked()
+    public async Task Exactly_the_functions_that_the_last_release_lacked_are_marked()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
         string[] released = File.ReadAllText(Reference.SqlReference.Beside("functions-0.2.0.txt")).Split();
 
-        IEnumerable<string> unmarked = FunctionTable.BuiltIn.All.Where(function => function.Origin == FunctionOrigin.Released)
-            .Select(function => function.Name).Except(released);
+        string[] wrong =
+        [
+            .. FunctionTable.BuiltIn.All.Select(function => function.Name).Distinct()
+                .Where(name => FunctionTable.BuiltIn.IsLater(name) == released.Contains(name)),
+        ];
 
-        // Nobody can call the input and output functions of polymorphic types.
-        string[] others = [.. unmarked.Where(name => !Regex.IsMatch(name, "^any.*_(in|out)$"))];
-        Assert.True(others is [], string.Join(' ', others));
+        Assert.True(wrong is [], string.Join(' ', wrong));
     }
 }

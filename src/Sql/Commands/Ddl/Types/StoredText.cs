@@ -10,13 +10,18 @@ namespace Picodata.Sql.Commands;
 /// <param name="Put">Writes another text in its place; null drops what it belongs to. Works on the catalog as it is then.</param>
 internal sealed record StoredText(string What, string Text, Action<Binder> Bind, Action<string?> Put)
 {
+    /// <summary>The table or view that it belongs to. Null for the text of a domain, a function or a trigger.</summary>
+    public Relation? Relation { get; init; }
+
     /// <summary>All that the catalog has now.</summary>
     public static IEnumerable<StoredText> All(DdlContext context)
     {
         StackGuard.Check();
         return [
-            .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
-            .. context.Catalog.StoredQueries.Select(view => OfView(context, view)),
+            .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(
+                table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table)),
+                (table, text) => text with { Relation = table }),
+            .. context.Catalog.StoredQueries.Select(view => OfView(context, view) with { Relation = view }),
             .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
             .. FunctionMembers.Texts(context),
         ];
