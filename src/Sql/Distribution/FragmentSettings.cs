@@ -1,4 +1,5 @@
 using System.Globalization;
+using Picodata.Core;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
@@ -38,9 +39,14 @@ internal static class FragmentSettings
             ExtraFloatDigits = int.Parse(values[0], CultureInfo.InvariantCulture),
             ByteaOutput = Enum.Parse<ByteaOutput>(values[1]),
             TrigramThresholds = new TrigramThresholds(Number(2), Number(3), Number(4)),
-            TimeZone = values.Length > 5 ? SessionTimeZone.Find(Uri.UnescapeDataString(values[5]), isSetting: true) : SessionTimeZone.Utc,
+            TimeZone = values.Length > 5 ? ZoneOf(Uri.UnescapeDataString(values[5])) : SessionTimeZone.Utc,
         };
 
         double Number(int at) => double.Parse(values[at], CultureInfo.InvariantCulture);
     }
+
+    /// <summary>The session's instance has accepted the name, so only this machine's tz database can be at fault.</summary>
+    private static SessionTimeZone ZoneOf(string name) => SessionTimeZone.TryFind(name, isSetting: true) ?? throw new DbException(
+        SqlStates.InvalidParameterValue, $"time zone \"{name}\" is not known to an instance that holds rows of the query",
+        hint: "install the same version of tzdata on all machines of the cluster");
 }

@@ -1,3 +1,6 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Sql.Types;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -58,6 +61,18 @@ public sealed class TimeZoneFragmentTests
 
         Assert.Equal(await here.RunAsync(Join), await spread.RunAsync(Join));
         Assert.Contains("->  Send ", await spread.LinesAsync($"explain (analyze, costs off) {Join}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_place_that_lacks_the_zone_says_what_to_do()
+    {
+        var types = new TypeContext { TimeZone = SessionTimeZone.Find("Asia/Tokyo") };
+        string sent = FragmentSettings.Attach("select 1", types, usesTimeZone: true).Replace("Tokyo", "Edo", StringComparison.Ordinal);
+
+        DbException error = Assert.Throws<DbException>(() => FragmentSettings.Of(sent));
+
+        Assert.Contains("\"Asia/Edo\" is not known to an instance", error.Message, StringComparison.Ordinal);
+        Assert.Contains("tzdata", error.Hint, StringComparison.Ordinal);
     }
 
     /// <summary>These depend on more than the zone.</summary>
