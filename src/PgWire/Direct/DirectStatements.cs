@@ -61,7 +61,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
     public void Stop(DirectOwner? owner, DirectRequest running)
     {
         var stop = new DirectRequest(SessionProfile.None, default, null) { Action = PartAction.Stop, LockTicket = running.LockTicket };
-        _ = RunAsync(owner, stop).AsTask();
+        _ = (owner is { IsHere: false } ? places.SendAsync(owner.Address, stop) : ActAsync(stop)).AsTask();
     }
 
     private static async ValueTask<DirectReply> AddRowsAsync(ValueTask<DirectReply> asking, BlockState sent)
@@ -100,39 +100,47 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
         RentedRound? round = null;
         try
         {
-            if (request.Action is not (PartAction.None or PartAction.Commit))
+            try
             {
-                return await ActAsync(request).ConfigureAwait(false);
-            }
+                if (request.Action is not (PartAction.None or PartAction.Commit))
+                {
+                    return await ActAsync(request).ConfigureAwait(false);
+                }
 
-            // The session also keeps the database open.
-            session ??= places.Sessions?.Rent(request.Profile, request.Action == PartAction.None ? request.Block : null);
-            IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
-            if (session is null || (usesRows && rows is null))
+                // The session also keeps the database open.
+                session ??= places.Sessions?.Rent(request.Profile, request.Action == PartAction.None ? request.Block : null);
+                IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
+                if (session is null || (usesRows && rows is null))
+                {
+                    return default;
+                }
+
+                if (request.Action == PartAction.Commit)
+                {
+                    return await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
+                }
+
+                if (request.Messages.Length > SessionLoop.BriefMessage)
+                {
+                    await PoolThread.Reach;
+                }
+
+                IDirectTicket? ticket = rows?.Begin();
+                if (request.ObstacleFor(ticket) is { } obstacle)
+                {
+                    await obstacle.ConfigureAwait(false);
+                    await PoolThread.Anew;
+                    ticket = rows!.Begin();
+                }
+
+                round = RentedRound.Of(session);
+                return round.ReplyTo(await round.RunAsync(request, ticket, places.Courier, lost).ConfigureAwait(false));
+            }
+            finally
             {
-                return default;
+                round?.End();
+                session?.GiveBack();
             }
-
-            if (request.Action == PartAction.Commit)
-            {
-                return await CommitAsync(session, rows!, request, lost).ConfigureAwait(false);
-            }
-
-            if (request.Messages.Length > SessionLoop.BriefMessage)
-            {
-                await PoolThread.Reach;
-            }
-
-            IDirectTicket? ticket = rows?.Begin();
-            if (request.ObstacleFor(ticket) is { } obstacle)
-            {
-                await obstacle.ConfigureAwait(false);
-                await PoolThread.Anew;
-                ticket = rows!.Begin();
-            }
-
-            round = RentedRound.Of(session);
-            return round.ReplyTo(await round.RunAsync(request, ticket, places.Courier, lost).ConfigureAwait(false));
         }
         catch (Exception failure)
         {
@@ -140,11 +148,6 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
 
             // Only what may have committed gives an error. Anything else is left to the home.
             return request.MayCommit ? DirectReply.Of(error, request.Profile.Encoding) : default;
-        }
-        finally
-        {
-            round?.End();
-            session?.GiveBack();
         }
     }
 

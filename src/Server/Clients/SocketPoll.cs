@@ -67,11 +67,23 @@ internal sealed unsafe class SocketPoll
 
     public static SocketPoll Shared { get; } = new();
 
-    /// <summary>True on a polling thread that has not been relieved.</summary>
-    public static bool MayPutOff => current is { IsOver: false };
+    /// <summary>Runs brief work when no more events are ready. On any other thread than a polling one it runs at once.</summary>
+    public static void RunSoon(Action work)
+    {
+        if (current is null)
+        {
+            work();
+            return;
+        }
 
-    /// <summary>Runs brief work when no more events are ready. Only a thread that <see cref="MayPutOff"/> may call this.</summary>
-    public void PutOff(Action work) => putOff.Enqueue(work);
+        Shared.putOff.Enqueue(work);
+
+        // The successor of this thread may be asleep already.
+        if (current.IsOver)
+        {
+            Shared.RunPutOff();
+        }
+    }
 
     /// <summary>A number that no other connection has had.</summary>
     public long NextNumber() => Interlocked.Increment(ref lastNumber);
@@ -111,20 +123,23 @@ internal sealed unsafe class SocketPoll
         for (int eventsFirst = 0; !turn.IsOver;)
         {
             eventsFirst = putOff.IsEmpty ? 0 : eventsFirst + 1;
-            if (eventsFirst > MostEventsFirst || Take(turn, place, sleeps: eventsFirst == 0) is not { } next)
-            {
-                RunPutOff();
-                eventsFirst = 0;
-                continue;
-            }
-
+            (uint, long)? next = eventsFirst > MostEventsFirst ? null : Take(turn, place, sleeps: eventsFirst == 0);
             Interlocked.Increment(ref turn.Steps);
             if (Volatile.Read(ref isWatchAsleep) != 0 && Interlocked.Exchange(ref isWatchAsleep, 0) != 0)
             {
                 awake.Set();
             }
 
-            Tell(next);
+            if (next is { } ready)
+            {
+                Tell(ready);
+            }
+            else
+            {
+                eventsFirst = 0;
+                RunPutOff();
+            }
+
             Interlocked.Increment(ref turn.Steps);
         }
 

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Picodata.Peers;
 using Picodata.Server;
 using Xunit;
 
@@ -11,6 +12,8 @@ namespace Picodata.Unit.Server;
 /// <summary>Clients' sockets: nothing is lost on the way, and whoever holds a polling thread holds nobody else up.</summary>
 public sealed class SocketPollTests : IAsyncLifetime
 {
+    private const int PingBytes = 13;
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly List<IDisposable> clients = [];
@@ -155,40 +158,31 @@ public sealed class SocketPollTests : IAsyncLifetime
         await Assert.ThrowsAsync<ConnectionAbortedException>(() => reading.WaitAsync(Limit));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Frames_of_a_polling_thread_leave_after_its_event_or_when_it_is_held(bool isHeld)
+    [Fact]
+    public async Task Frames_of_one_event_share_a_write()
     {
-        using var release = new ManualResetEventSlim(!isHeld);
-        var line = new NotedWrites();
-        var frames = new DirectFrames(line);
-        (Stream client, ConnectionContext connection) = await ConnectAsync();
-        async Task<bool> ServeAsync()
-        {
-            await connection.Transport.Input.ReadAsync().ConfigureAwait(false);
-            frames.Write(DirectFrame.Ping, 1);
-            frames.Write(DirectFrame.Ping, 2);
+        // Another polling thread may send the first frame alone, as may this one after the system has paused it.
+        await Poll.UntilAsync(
+            async () => await FirstWriteAsync(frames =>
+            {
+                frames.Write(DirectFrame.Ping);
+                frames.SendSoon();
+            }) == 2 * PingBytes,
+            "two frames share a write");
+    }
 
-            // A thread that the system has paused may have been relieved already.
-            frames.SendSoon();
-            bool isEarly = line.HasWritten(Environment.CurrentManagedThreadId) && SocketPoll.MayPutOff;
-            release.Wait();
-            return isEarly;
-        }
-
-        Task<bool> serving = ServeAsync();
-        await client.WriteAsync(new byte[1]);
+    [Fact]
+    public async Task A_frame_leaves_although_its_thread_is_held()
+    {
+        using var release = new ManualResetEventSlim();
         try
         {
-            Assert.Equal(2 * 13, await line.First.WaitAsync(Limit));
+            Assert.Equal(PingBytes, await FirstWriteAsync(_ => release.Wait()));
         }
         finally
         {
             release.Set();
         }
-
-        Assert.False(await serving.WaitAsync(Limit));
     }
 
     [Fact]
@@ -200,7 +194,7 @@ public sealed class SocketPollTests : IAsyncLifetime
         frames.Write(DirectFrame.Ping);
         frames.SendSoon();
 
-        Assert.True(line.HasWritten(Environment.CurrentManagedThreadId));
+        Assert.True(line.First.IsCompleted);
     }
 
     /// <summary>As a session that runs into something that waits, on the thread that told it of its bytes.</summary>
@@ -231,6 +225,25 @@ public sealed class SocketPollTests : IAsyncLifetime
         }
     }
 
+    /// <summary>Has a polling thread send a frame, and then go on within the same event. Returns the bytes of the first write.</summary>
+    private async Task<int> FirstWriteAsync(Action<DirectFrames> next)
+    {
+        var line = new NotedWrites();
+        var frames = new DirectFrames(line);
+        (Stream client, ConnectionContext connection) = await ConnectAsync();
+        async Task ServeAsync()
+        {
+            await connection.Transport.Input.ReadAsync().ConfigureAwait(false);
+            frames.Write(DirectFrame.Ping);
+            frames.SendSoon();
+            next(frames);
+        }
+
+        _ = ServeAsync();
+        await client.WriteAsync(new byte[1]);
+        return await line.First.WaitAsync(Limit);
+    }
+
     private async Task<(Stream Client, ConnectionContext Connection)> ConnectAsync()
     {
         var client = new TcpClient { NoDelay = true };
@@ -245,16 +258,12 @@ public sealed class SocketPollTests : IAsyncLifetime
     private sealed class NotedWrites : MemoryStream
     {
         private readonly TaskCompletionSource<int> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private volatile int thread;
 
         /// <summary>The bytes of the first write.</summary>
         public Task<int> First => first.Task;
 
-        public bool HasWritten(int threadId) => thread == threadId;
-
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            thread = Environment.CurrentManagedThreadId;
             first.TrySetResult(buffer.Length);
             return default;
         }

@@ -89,13 +89,9 @@ internal sealed class DirectFrames(Stream stream)
     /// </summary>
     public void SendSoon()
     {
-        if (!SocketPoll.MayPutOff)
+        if (!Interlocked.Exchange(ref isPutOff, true))
         {
-            Send();
-        }
-        else if (!Interlocked.Exchange(ref isPutOff, true))
-        {
-            SocketPoll.Shared.PutOff(SendPutOff);
+            SocketPoll.RunSoon(SendPutOff);
         }
     }
 

@@ -118,9 +118,11 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
             Stream stream = await here.Network.OpenAsync(owner, StreamServices.Direct, DirectFrames.Opening, limit.Token);
             return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Include(owner), here.Time);
         }
-        catch (Exception failed) when (failed is PeerException or OperationCanceledException)
+        catch (Exception failed)
         {
-            here.Log.LogDebug("statements for {Owner} go through the home for now: {Reason}", owner, failed.Message);
+            here.Log.Log(
+                failed is PeerException or OperationCanceledException ? LogLevel.Debug : LogLevel.Error,
+                "statements for {Owner} go through the home for now: {Reason}", owner, failed.Message);
             return null;
         }
     }
