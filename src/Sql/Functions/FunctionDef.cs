@@ -54,6 +54,9 @@ internal enum FunctionOrigin
 /// <summary>A registered function: its signature and one of the bodies.</summary>
 public sealed class FunctionDef
 {
+    /// <summary>Its <see cref="Set"/> or its <see cref="Window"/>. No function has both.</summary>
+    private readonly Delegate? bodyOfKind;
+
     public required string Name { get; init; }
 
     public FunctionKind Kind { get; init; }
@@ -90,7 +93,7 @@ public sealed class FunctionDef
 
     public ScalarFactory? Factory { get; init; }
 
-    public SetBody? Set { get; init; }
+    public SetBody? Set { get => bodyOfKind as SetBody; init => bodyOfKind = value; }
 
     /// <summary>Set functions: names and types of the columns; null means one column named like the function with the result type.</summary>
     public IReadOnlyList<(string Name, SqlType Type)>? Columns { get; init; }
@@ -100,7 +103,7 @@ public sealed class FunctionDef
     /// <summary>Aggregates that are called with WITHIN GROUP (ORDER BY value), which is their last argument.</summary>
     public bool IsOrderedSet { get; init; }
 
-    public WindowBody? Window { get; init; }
+    public WindowBody? Window { get => bodyOfKind as WindowBody; init => bodyOfKind = value; }
 
     /// <summary>Oid in pg_proc: PostgreSQL's for the few that clients look up, else assigned when registered.</summary>
     public uint Oid { get; internal set; }

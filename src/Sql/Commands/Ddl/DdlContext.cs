@@ -130,14 +130,10 @@ internal sealed partial class DdlContext
         ? isKnown
         : knownVersions[feature.Since] = MemberVersions.Know(Transaction, feature);
 
-    /// <summary>Checks each catalog that the command loads. Null outside of an upgrade.</summary>
-    public UpgradeTexts? NewTexts { get; set; }
-
     public void Reload()
     {
         (State, writesAtLoad) = (Seen(reload()), Transaction.WriteCount);
         Locks.NoteLoaded(State);
-        NewTexts?.CheckNew(this);
     }
 
     /// <summary>Every statement that changes the catalog ends with this. See <see cref="StatementLocks.LockChanges"/>.</summary>

@@ -114,7 +114,7 @@ internal sealed class DdlRunner(
 
         int written = current.WriteCount;
         CatalogSnapshot before = context.Catalog;
-        context.NewTexts = UpgradeTexts.Before(context);
+        UpgradeTexts? texts = UpgradeTexts.Before(context);
         string tag;
         try
         {
@@ -124,10 +124,7 @@ internal sealed class DdlRunner(
             }
 
             context.LockChanges();
-            if (context.NewTexts is not null)
-            {
-                context.Reload();
-            }
+            texts?.CheckNew(context);
         }
         catch (Exception error) when (StatementLocks.MayComeFromOthers(error) && ++doubts <= MostDoubts)
         {

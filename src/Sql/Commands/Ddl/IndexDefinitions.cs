@@ -162,7 +162,7 @@ internal static class IndexDefinitions
     {
         BoundRange range = Binder.TableSource(table).Range;
         BoundExpression bound = context.Binder().BindIndexExpression(expression, range, isPredicate);
-        context.NewTexts?.CheckEarly(
+        UpgradeTexts.CheckEarly(
             context, table, "an index", options => context.Binder(options).BindIndexExpression(expression, range, isPredicate));
         bool hasMoments = ExpressionRewriter.Any(bound, node => node is BoundConstant && (node.Type.Element ?? node.Type).Category is 'D' or 'T' or 'R');
         string printed = ExpressionText.Print(written, table, context.Evaluation);

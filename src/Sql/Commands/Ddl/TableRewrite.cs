@@ -13,6 +13,7 @@ internal static class TableRewrite
     /// <summary>Gives a column its default or generated value in all rows. No trigger fires, and no other column is computed.</summary>
     public static void Fill(DdlContext context, TableDef table, int ordinal, CodeOwner owner)
     {
+        UpgradeTexts.CheckEarly(context, table);
         var name = new ObjectName([table.Schema, table.Name]);
         var assignment = new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], new DefaultExpr(), false);
         BindOptions options = Rewriting with { GivenTables = [(name, ReachedTables.Bare(table))], FilledColumn = table.Columns[ordinal] };
@@ -42,7 +43,7 @@ internal static class TableRewrite
             context.BinderOfTexts(options).BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
 
         BindCondition(null);
-        context.NewTexts?.CheckEarly(context, table, $"constraint {constraint}", BindCondition);
+        UpgradeTexts.CheckEarly(context, table, $"constraint {constraint}", BindCondition);
         var source = new NamedSource(new ObjectName([table.Schema, table.Name]));
         var body = new SelectBody([new SelectItem(new LiteralExpr(Datum.Int(1), SqlType.Int8), null)], [source], new NotExpr(condition));
         var query = new QueryStatement(new Query(null, body, [], new LiteralExpr(Datum.Int(readsRows ? 1 : 0), SqlType.Int8), null, []));

@@ -13,28 +13,45 @@ internal sealed class UpgradeTexts
     private UpgradeTexts(DdlContext context) => earlier = [.. SharedTexts(context).Select(text => (text.What, text.Text))];
 
     /// <summary>Call this before a command runs. Null when all members have this release.</summary>
-    public static UpgradeTexts? Before(DdlContext context) => context.MembersKnow(ClusterFeature.LaterFunctions) ? null : new(context);
+    public static UpgradeTexts? Before(DdlContext context) => IsMixed(context) ? new(context) : null;
 
     /// <summary>0A000 when the command has stored a text that an earlier member could not bind.</summary>
     public void CheckNew(DdlContext context)
     {
-        foreach (StoredText text in SharedTexts(context).Where(text => !earlier.Contains((text.What, text.Text))))
+        context.Reload();
+        Check(context, SharedTexts(context).Where(text => !earlier.Contains((text.What, text.Text))));
+    }
+
+    /// <summary>The same for the texts of a table whose rows are about to be read. A spread table would move for that.</summary>
+    public static void CheckEarly(DdlContext context, TableDef table)
+    {
+        if (IsMixed(context))
         {
-            var notes = new BindingNotes();
-            text.TryBind(context.BinderOfTexts(new BindOptions { Notes = notes }));
-            Refuse(context, notes, text.What);
+            Check(context, SharedTexts(context).Where(text => text.Relation?.Oid == table.Oid));
         }
     }
 
-    /// <summary>The same for an expression that is stored only after all rows were read. A spread table would move for that.</summary>
+    /// <summary>The same for an expression that is stored only after all rows were read.</summary>
     /// <param name="bind">Binds it with the options.</param>
-    public void CheckEarly(DdlContext context, TableDef table, string what, Action<BindOptions> bind)
+    public static void CheckEarly(DdlContext context, TableDef table, string what, Action<BindOptions> bind)
     {
-        if (!context.Catalog.SchemaOf(table).IsTemporary)
+        if (IsMixed(context) && !context.Catalog.SchemaOf(table).IsTemporary)
         {
             var notes = new BindingNotes();
             bind(new BindOptions { Notes = notes });
             Refuse(context, notes, $"{what} on table {table.Name}");
+        }
+    }
+
+    private static bool IsMixed(DdlContext context) => !context.MembersKnow(ClusterFeature.LaterFunctions);
+
+    private static void Check(DdlContext context, IEnumerable<StoredText> texts)
+    {
+        foreach (StoredText text in texts)
+        {
+            var notes = new BindingNotes();
+            text.TryBind(context.BinderOfTexts(new BindOptions { Notes = notes }));
+            Refuse(context, notes, text.What);
         }
     }
 
