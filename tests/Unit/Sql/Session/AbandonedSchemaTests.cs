@@ -23,7 +23,10 @@ public sealed class AbandonedSchemaTests
         }
 
         // This commit follows the drop in the log, so the drop has failed too.
-        DbException refused = await Assert.ThrowsAsync<DbException>(() => other.RunAsync("insert into t values (1)"));
+        // An insert that is still open when the drop is rolled back gets 40001.
+        DbException refused = await Assert.ThrowsAsync<DbException>(() => Poll.RetryAsync(
+            () => other.RunAsync("insert into t values (1)"),
+            error => error is DbException { SqlState: SqlStates.SerializationFailure }, seconds: 10, pauseMs: 10));
         Assert.Equal(SqlStates.DiskFull, refused.SqlState);
         bench.Disk.Faults = null;
         await Poll.UntilAsync(
