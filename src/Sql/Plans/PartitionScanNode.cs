@@ -16,9 +16,6 @@ internal sealed record PartitionScanNode(IReadOnlyList<PlanNode> Inputs, IReadOn
     /// </summary>
     public IReadOnlyList<BoundExpression>? Conditions { get; init; }
 
-    /// <summary>True when one input must run even if no partition is chosen, because its aggregates give the result for no rows.</summary>
-    public bool NeedsInput { get; init; }
-
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Inputs[0]);
 

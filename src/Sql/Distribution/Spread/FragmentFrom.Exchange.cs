@@ -155,8 +155,8 @@ internal sealed partial class FragmentFrom
     /// <param name="keepsOrder">Each place reads what it receives in <see cref="PlacedRows.Order"/>.</param>
     private PlacedRows? Send(PlacedRows rows, BoundExpression[] key, NullKeys nulls, double count, bool keepsOrder = false)
     {
-        IReadOnlyList<(BoundColumn Column, bool IsDescending)> order = keepsOrder ? rows.Order : [];
-        List<BoundExpression> values = [.. rows.Row, .. key.Concat(order.Select(part => part.Column)).Except(rows.Row)];
+        IReadOnlyList<BoundSortKey> order = keepsOrder ? rows.Order : [];
+        List<BoundExpression> values = [.. rows.Row, .. key.Concat(order.Select(part => part.Expression)).Except(rows.Row)];
         string?[] written = [.. values.Select(value => Fragment.CanCarry(value.Type) ? text.Of(value) : null)];
         if (written.Contains(null))
         {
@@ -171,14 +171,15 @@ internal sealed partial class FragmentFrom
         {
             Nulls = nulls,
             Aliases = rows.Aliases,
-            Order = [.. order.Select(part => new ExchangeOrder(values.IndexOf(part.Column), part.IsDescending))],
+            Order = [.. order.Select(part => new ExchangeOrder(values.IndexOf(part.Expression), part.Descending))],
         });
+        BoundColumn[] placed = [.. places.Select(place => Column(range, place))];
         return new PlacedRows(from, [], [.. rows.Row.Select((_, i) => Column(range, i))])
         {
-            Keys = key.Length == 0 ? [] : [[.. places.Select(place => Column(range, place))]],
+            Keys = key.Length == 0 ? [] : [placed],
             Table = key.Length == 0 ? null : rows.Table,
             Aliases = rows.Aliases,
-            HasNullKeysAnywhere = nulls == NullKeys.Kept,
+            GroupKeys = key.Length == 0 || nulls == NullKeys.Kept ? [] : [placed],
         };
     }
 

@@ -4,7 +4,10 @@ using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
 
-/// <summary>GROUP BY and DISTINCT that the places finish, each for the groups that it has all rows of. They are subqueries in FROM (docs/internals/exchange.md).</summary>
+/// <summary>
+/// GROUP BY, DISTINCT and windows that the places finish, each for the groups that it has all rows of. They are subqueries in FROM
+/// (docs/internals/exchange.md).
+/// </summary>
 internal sealed partial class FragmentFrom
 {
     /// <summary>True when the result depends on the order of the rows, and the call does not say one.</summary>
@@ -36,9 +39,9 @@ internal sealed partial class FragmentFrom
 
         BoundExpression[] key = [.. keys.Select(rows.Over)];
         BoundExpression[] hashed = [.. key.Where(part => HashesAlike(part.Type))];
-        bool areTogether = !needsOrder && !rows.HasNullKeysAnywhere && rows.Keys.Any(placed => placed.All(key.Contains));
+        bool areTogether = !needsOrder && rows.GroupKeys.Any(placed => placed.All(key.Contains));
         bool isStreamed = node is AggregateNode { Sorted: true } && !hasParts; // the home keeps one group at a time
-        if (!areTogether && (hashed.Length == 0 || isStreamed || (needsOrder && (sent.Count > earlier || rows.Order.Count == 0))))
+        if (!areTogether && (hashed.Length == 0 || isStreamed || (needsOrder && (sent.Count > earlier || !rows.HasIndexOrder))))
         {
             return null;
         }
@@ -58,6 +61,32 @@ internal sealed partial class FragmentFrom
         List<BoundExpression> sentRow = [.. rows.Row, .. key.Except(rows.Row)];
         PlacedRows? received = Send(rows with { Row = sentRow }, hashed, NullKeys.Hashed, count, needsOrder);
         return received is null ? null : Grouped(received, [.. key.Select(part => received.Row[sentRow.IndexOf(part)])], Whole(calls, received));
+    }
+
+    private PlacedRows? Window(WindowNode node)
+    {
+        PlanNode input = node.PartitionBy.Count + node.OrderBy.Count == 0 ? node.Input : ((SortNode)node.Input).Input;
+        if (Of(input) is not { } rows)
+        {
+            return null;
+        }
+
+        BoundExpression[] key = [.. node.PartitionBy.Select(rows.Over)];
+        if (rows.HasWholeGroups(key))
+        {
+            return PlacedWindows.Of(node, rows, text, sortsInput: input is not WindowNode);
+        }
+
+        double count = input.Estimate.Rows;
+        BoundExpression[] hashed = [.. key.Where(part => HashesAlike(part.Type))];
+        if (hashed.Length == 0 || !(count >= LeastExchanged)
+            || Send(rows, hashed, NullKeys.Hashed, count, keepsOrder: rows is { HasIndexOrder: true, IsJoin: false }) is not { } received)
+        {
+            return null;
+        }
+
+        gains.Add(new ExchangeGain(count, count));
+        return PlacedWindows.Of(node, received, text, sortsInput: false);
     }
 
     /// <summary>Each place aggregates its own rows first, and sends one row for a group.</summary>
@@ -103,9 +132,15 @@ internal sealed partial class FragmentFrom
         BoundRange range = text.AddSubquery([.. all.Select(column => column.Type)]);
         string selected = string.Join(", ", all.Select((column, i) => $"{column.Sql} AS {range.Columns[i].Name}"));
         string from = $"(SELECT {selected} {rows.FromWhere} GROUP BY {string.Join(", ", Enumerable.Range(1, key.Length))}) AS {range.Alias}";
+        BoundColumn[][] Kept(IReadOnlyList<BoundColumn[]> keys) =>
+        [
+            .. keys.Where(placed => placed.All(key.Contains))
+                .Select(placed => Array.ConvertAll(placed, column => Column(range, Array.IndexOf(key, column)))),
+        ];
         return new PlacedRows(from, [], [.. all.Select((_, i) => Column(range, i))])
         {
-            Keys = [.. rows.Keys.Where(placed => placed.All(key.Contains)).Select(placed => Array.ConvertAll(placed, column => Column(range, Array.IndexOf(key, column))))],
+            Keys = Kept(rows.Keys),
+            GroupKeys = Kept(rows.GroupKeys),
             Table = rows.Table,
             Aliases = rows.Aliases,
         };

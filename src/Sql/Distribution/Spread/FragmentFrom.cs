@@ -38,12 +38,14 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             MaterialiseNode kept => Of(kept.Input),
             FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
             ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,
-            HashJoinNode { IsNullAware: false } join => Join(new Joint(
+            HashJoinNode { IsNullAware: true } notIn when NotInJoins.MayMeetNull(notIn) => NotIn(notIn),
+            HashJoinNode join => Join(new Joint(
                 join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Conditions.Terms(join.Residual)], join.Right.Columns.Count)),
             NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Conditions.Terms(join.Condition), join.Right.Columns.Count)),
             IndexLookupJoinNode join => Lookup(join),
             AggregateNode { GroupingSets.Count: 0 } groups => Groups(groups, [.. groups.Keys.Select(key => key.Expression)], groups.Aggregates),
             DistinctNode distinct => Groups(distinct, [.. distinct.Columns.Select((column, i) => new BoundSlot(i, column.Type))], []),
+            WindowNode window => Window(window),
             _ => null,
         };
     }
@@ -87,12 +89,14 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             OnlyKey = SpreadAccesses.KeyAmong(scan, text.Parameters),
             Table = scan.Table,
             Aliases = [scan.Alias],
-            Order = [.. order.Parts.Select(part => (Column(range, part.Ordinal), part.Descending != isReversed))],
+            Order = [.. order.Parts.Select(part => IndexKey(Column(range, part.Ordinal), part.Descending != isReversed))],
             Rest = rest,
         };
     }
 
     private static BoundColumn Column(BoundRange range, int ordinal) => new(range, ordinal, range.Columns[ordinal].Type);
+
+    private static BoundSortKey IndexKey(BoundColumn column, bool isDescending) => new(column, isDescending, NullsFirst: !isDescending);
 
     private static BoundComparison Equal(BoundExpression left, BoundExpression right) => new(ComparisonOperator.Equal, left, right);
 
@@ -219,6 +223,12 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         return null;
     }
 
+    /// <summary>One NULL on the right side decides for all places, so that side has to be brought.</summary>
+    private PlacedRows? NotIn(HashJoinNode join) =>
+        text.HaveAllThisVersion && IsWorthBringing(join.Right, join.Left) && Of(join.Left) is { } left && Bring(join.Right) is { } right
+            ? NotInJoins.Write(join, left, right, text)
+            : null;
+
     private static bool MayBringRight(Joint join) =>
         join.Kind is JoinKind.Inner or JoinKind.Cross or JoinKind.Left or JoinKind.Semi or JoinKind.Anti && IsWorthBringing(join.Right, join.Left);
 
@@ -251,7 +261,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
 
         (BoundRange range, string from) = text.Add(BroughtRows.Define(brought.Count, types));
         brought.Add(node);
-        return new PlacedRows(from, [], [.. types.Select((_, i) => Column(range, i))]) { Order = [(Column(range, types.Length), false)] };
+        return new PlacedRows(from, [], [.. types.Select((_, i) => Column(range, i))]) { Order = [IndexKey(Column(range, types.Length), false)] };
     }
 
     /// <param name="areTogether">Rows that match were sent to the same place.</param>
@@ -279,7 +289,9 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             IsJoin = true,
             OnlyKey = join.Kind == JoinKind.Full ? null : left.OnlyKey ?? (join.Kind == JoinKind.Left ? null : right.OnlyKey),
             Aliases = [.. left.Aliases, .. right.Aliases],
-            HasNullKeysAnywhere = join.Kind is JoinKind.Left or JoinKind.Full || left.HasNullKeysAnywhere || right.HasNullKeysAnywhere,
+            GroupKeys = join.Kind == JoinKind.Full ? []
+                : join.Kind == JoinKind.Left ? left.GroupKeys
+                : Closure([.. left.GroupKeys, .. right.GroupKeys], equal),
         };
         bool isMissingWhole = right.Row.All(value => value is BoundColumn);
         switch (join.Kind)

@@ -86,7 +86,7 @@ internal sealed class FragmentQuery
     /// <param name="isSorted">The groups come in the order of their keys, so that a LIMIT needs only the first ones.</param>
     public AggregateNode? TryAggregate(AggregateNode node, bool isSorted = false)
     {
-        if (node.GroupingSets.Count > 0 || Rest.Count > 0 || !node.Keys.All(key => TryAdd(key.Expression, key.Name)))
+        if (Rest.Count > 0 || !node.Keys.All(key => TryAdd(key.Expression, key.Name)))
         {
             return null;
         }
@@ -105,7 +105,27 @@ internal sealed class FragmentQuery
         string groups = node.Keys.Count == 0 ? "" : " GROUP BY " + string.Join(", ", Enumerable.Range(1, node.Keys.Count));
         PlanOutput[] keys = [.. node.Keys.Select((key, i) => new PlanOutput(key.Name, Slot(i)))];
         BoundSortKey[] order = isSorted ? Array.ConvertAll(keys, key => new BoundSortKey(key.Expression, false, true)) : [];
-        return new AggregateNode(Node(order, isSorted, tail: groups), keys, calls, isSorted) { Estimate = node.Estimate };
+        return new AggregateNode(Node(order, isSorted, tail: groups), keys, calls, isSorted)
+        {
+            GroupingSets = node.GroupingSets,
+            Groupings = node.Groupings,
+            Estimate = node.Estimate,
+        };
+    }
+
+    /// <summary>Each place's first row for each key, in the order of the sort below the node. Null when the places cannot do that.</summary>
+    public PlanNode? TryDistinctOn(DistinctOnNode node, SortNode sort)
+    {
+        if (!text.HaveAllThisVersion || !node.Keys.Concat(sort.Keys.Select(key => key.Expression)).All(key => key is BoundSlot))
+        {
+            return null;
+        }
+
+        // The sort is stable, so the order of its input decides between equal rows.
+        int width = Width;
+        BoundSortKey[] order = [.. sort.Keys.Concat(AddOrder()).DistinctBy(key => PlaceOf(key.Expression))];
+        string head = $"DISTINCT ON ({string.Join(", ", node.Keys.Select(key => PlaceOf(key) + 1))}) ";
+        return PushDown.Cut(Node(order, isMerged: true, head) with { Estimate = node.Estimate }, width);
     }
 
     /// <summary>Adds what a place gives of an aggregate; null when it cannot be computed in parts.</summary>
@@ -130,11 +150,12 @@ internal sealed class FragmentQuery
     public List<BoundSortKey> AddOrder()
     {
         var keys = new List<BoundSortKey>();
-        foreach ((BoundColumn column, bool isDescending) in rows.Order)
+        foreach (BoundSortKey key in rows.Order)
         {
+            var column = (BoundColumn)key.Expression;
             string sql = text.Column(column);
             int place = selected.IndexOf(sql);
-            keys.Add(new BoundSortKey(Slot(place < 0 ? Add(sql, column.Name, column.Type) : place), isDescending, !isDescending));
+            keys.Add(key with { Expression = Slot(place < 0 ? Add(sql, column.Name, column.Type) : place) });
         }
 
         return keys;
@@ -166,8 +187,7 @@ internal sealed class FragmentQuery
             Add("1", "one", SqlType.Int8);
         }
 
-        string sql = $"SELECT {head}{string.Join(", ", selected)} {rows.FromWhere}{tail}"
-            + (order.Count == 0 ? "" : " ORDER BY " + string.Join(", ", order.Select(Key))) + limit;
+        string sql = $"SELECT {head}{string.Join(", ", selected)} {rows.FromWhere}{tail}{FragmentText.OrderBy(order, PlaceOf)}{limit}";
         var node = new FragmentNode(from.Scans, sql, text.Parameters, columns, isMerged ? order : [])
         {
             Estimate = estimate,
@@ -184,6 +204,5 @@ internal sealed class FragmentQuery
 
     private string? Text(BoundExpression expression) => text.Of(rows.Over(expression));
 
-    private static string Key(BoundSortKey key) =>
-        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{((BoundSlot)key.Expression).Slot + 1}{(key.Descending ? " DESC" : "")}{(key.NullsFirst != key.Descending ? "" : key.NullsFirst ? " NULLS FIRST" : " NULLS LAST")}");
+    private static int PlaceOf(BoundExpression slot) => ((BoundSlot)slot).Slot;
 }

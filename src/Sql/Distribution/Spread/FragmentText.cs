@@ -24,7 +24,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
     /// <summary>True once an expression was written whose value depends on the session's time zone.</summary>
     public bool UsesTimeZone { get; private set; }
 
-    private bool HaveAllThisVersion => hasAllFunctions ??= allKnow(ClusterFeature.LaterFunctions);
+    /// <summary>False while a member runs an earlier release.</summary>
+    public bool HaveAllThisVersion => hasAllFunctions ??= allKnow(ClusterFeature.LaterFunctions);
 
     /// <summary>True when all members can receive values of a type.</summary>
     public bool CanCarry(SqlType type) => Fragment.CanCarry(type) && (!type.ComesLast || HaveAllThisVersion);
@@ -67,6 +68,11 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
         return call.Filter is null ? listed : Of(rows.Over(call.Filter)) is { } filter ? $"{listed} FILTER (WHERE {filter})" : null;
     }
 
+    /// <summary>An ORDER BY clause that names its keys by their numbers. Empty without keys.</summary>
+    /// <param name="placeOf">Gives the place of a key in the select list.</param>
+    public static string OrderBy(IReadOnlyList<BoundSortKey> keys, Func<BoundExpression, int> placeOf) => keys.Count == 0 ? ""
+        : " ORDER BY " + string.Join(", ", keys.Select(key => $"{placeOf(key.Expression) + 1}{Direction(key)}"));
+
     public string Column(BoundColumn column) => (isAlone ? "" : column.Range.Alias + ".") + Quote(column.Name);
 
     /// <summary>How much there is, for <see cref="BackTo"/>.</summary>
@@ -108,8 +114,18 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
 
     /// <summary>Earlier versions lack functions, types and the time zone, and have other answers for some. Plain comparisons are alike.</summary>
     private static bool IsSameInAllVersions(BoundExpression expression) => !ExpressionRewriter.Any(expression, part =>
-        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom || part is BoundQuantified or BoundArray or BoundCase { Operand: not null }
+        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom
+        || part is BoundQuantified or BoundArray or BoundWindowCall or BoundCase { Operand: not null }
         || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
+
+    /// <summary>A fragment sorts NULL before all values unless it says otherwise.</summary>
+    private static string Direction(BoundSortKey key) =>
+        (key.Descending ? " DESC" : "") + (key.NullsFirst != key.Descending ? "" : key.NullsFirst ? " NULLS FIRST" : " NULLS LAST");
+
+    /// <summary>True for an aggregate that depends on no setting of the session.</summary>
+    private static bool IsPlain(ResolvedFunction aggregate) => aggregate.Name
+        is "count" or "sum" or "avg" or "min" or "max" or "string_agg" or "array_agg" or "bool_and" or "bool_or" or "every" or "bit_and"
+        or "bit_or" or "bit_xor" or "stddev" or "stddev_pop" or "stddev_samp" or "variance" or "var_pop" or "var_samp";
 
     private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"")}\"";
 
@@ -210,7 +226,9 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             case BoundCast { TypeModifier: -1 } cast when cast.Cast.Volatility == Volatility.Immutable || isZoned:
                 return cast.IsExplicit && !cast.Type.IsArray ? WriteAll(text, "CAST(", "", $" AS {cast.Type.Name})", cast.Operand) : Write(cast.Operand, text);
             case BoundAggregate aggregate:
-                return WriteAggregate(aggregate, text);
+                return IsPlain(aggregate.Function) && WriteAggregate(aggregate, text);
+            case BoundWindowCall window:
+                return (window.Aggregate is null || IsPlain(window.Aggregate)) && WriteWindowCall(window, text);
             case BoundRelabel relabel:
                 return Write(relabel.Operand, text);
             case BoundCoalesce coalesce:
@@ -235,24 +253,56 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
         ? Write(operand, text)
         : WriteAll(text, "CAST(", "", $" AS {operand.Type.Name})", operand);
 
-    /// <summary>Only aggregates that depend on no setting of the session.</summary>
-    private bool WriteAggregate(BoundAggregate call, StringBuilder text)
+    private bool WriteAggregate(BoundAggregate call, StringBuilder text) =>
+        WriteAll(
+            text, $"{call.Function.Name}({(call.IsDistinct ? "DISTINCT " : "")}", ", ", call.Arguments.Count == 0 ? "*" : "",
+            [.. call.Arguments])
+        && WriteOrder(call.OrderBy, text) && WriteFilter(call.Filter, text.Append(')'));
+
+    /// <summary>The filter gets its parameters last, in the order of <see cref="ExpressionRewriter"/>.</summary>
+    private bool WriteWindowCall(BoundWindowCall call, StringBuilder text)
     {
-        if (call.Function.Name is not ("count" or "sum" or "avg" or "min" or "max" or "string_agg" or "array_agg" or "bool_and" or "bool_or" or "every" or "bit_and" or "bit_or" or "bit_xor"
-            or "stddev" or "stddev_pop" or "stddev_samp" or "variance" or "var_pop" or "var_samp"))
-        {
-            return false;
-        }
-
-        bool isWritten = WriteAll(text, $"{call.Function.Name}({(call.IsDistinct ? "DISTINCT " : "")}", ", ", call.Arguments.Count == 0 ? "*" : "", [.. call.Arguments]);
-        foreach ((int i, BoundSortKey key) in call.OrderBy.Index())
-        {
-            isWritten &= WriteAll(text, i == 0 ? " ORDER BY " : ", ", "", $"{(key.Descending ? " DESC" : "")} NULLS {(key.NullsFirst ? "FIRST" : "LAST")}", key.Expression);
-        }
-
-        text.Append(')');
-        return isWritten && (call.Filter is null || WriteAll(text, " FILTER (WHERE ", "", ")", call.Filter));
+        (BoundWindow window, var over) = (call.Window, new StringBuilder(" OVER ("));
+        string end = call is { Aggregate: not null, Arguments.Count: 0 } ? "*)" : ")";
+        bool isWritten = WriteAll(text, $"{(call.Function ?? call.Aggregate)!.Name}(", ", ", end, [.. call.Arguments])
+            && WriteAll(over, window.PartitionBy.Count == 0 ? "" : "PARTITION BY ", ", ", "", [.. window.PartitionBy])
+            && WriteOrder(window.OrderBy, over) && WriteFrame(window, over) && WriteFilter(call.Filter, text);
+        text.Append(over).Append(')');
+        return isWritten;
     }
+
+    private bool WriteFrame(BoundWindow window, StringBuilder text)
+    {
+        if (new Plans.WindowFrame(window.Mode, window.Start, window.End, window.Exclusion) == Plans.WindowFrame.Default)
+        {
+            return true;
+        }
+
+        bool WriteBound(string before, BoundFrameBound bound) => WriteAll(text, before, "", bound.Kind switch
+        {
+            FrameBoundKind.UnboundedPreceding => "UNBOUNDED PRECEDING",
+            FrameBoundKind.Preceding => " PRECEDING",
+            FrameBoundKind.CurrentRow => "CURRENT ROW",
+            FrameBoundKind.Following => " FOLLOWING",
+            _ => "UNBOUNDED FOLLOWING",
+        }, bound.Offset is null ? [] : [bound.Offset]);
+
+        bool isWritten = WriteBound($" {window.Mode.ToString().ToUpperInvariant()} BETWEEN ", window.Start) && WriteBound(" AND ", window.End);
+        text.Append(window.Exclusion switch
+        {
+            FrameExclusion.CurrentRow => " EXCLUDE CURRENT ROW",
+            FrameExclusion.Group => " EXCLUDE GROUP",
+            FrameExclusion.Ties => " EXCLUDE TIES",
+            _ => "",
+        });
+        return isWritten;
+    }
+
+    private bool WriteOrder(IReadOnlyList<BoundSortKey> keys, StringBuilder text) =>
+        keys.Index().All(key => WriteAll(text, key.Index == 0 ? " ORDER BY " : ", ", "", Direction(key.Item), key.Item.Expression));
+
+    private bool WriteFilter(BoundExpression? filter, StringBuilder text) =>
+        filter is null || WriteAll(text, " FILTER (WHERE ", "", ")", filter);
 
     private bool WriteAll(StringBuilder text, string before, string between, string behind, params ReadOnlySpan<BoundExpression> parts)
     {

@@ -19,7 +19,7 @@ internal static class PartitionUnion
         }
 
         if (node.Inputs.Count > MostInputs || !node.Columns.All(column => Fragment.CanCarry(column.Type))
-            || !node.Order.All(key => key.Expression is BoundSlot && key.NullsFirst != key.Descending))
+            || !node.Order.All(key => key.Expression is BoundSlot))
         {
             return null;
         }
@@ -48,7 +48,7 @@ internal static class PartitionUnion
             Keys = [hasKey ? Array.ConvertAll(key, position => columns[position]) : [columns[^1]]],
             Table = inputs[0].Table,
             Aliases = [.. inputs.SelectMany(rows => rows.Aliases)],
-            Order = [.. node.Order.Select(sort => (columns[((BoundSlot)sort.Expression).Slot], sort.Descending))],
+            Order = [.. node.Order.Select(sort => sort with { Expression = columns[((BoundSlot)sort.Expression).Slot] })],
         };
     }
 

@@ -18,8 +18,8 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     /// <summary>Not null: only the place of this key makes any of the rows.</summary>
     public FragmentKey? OnlyKey { get; init; }
 
-    /// <summary>Rows with a NULL in a key may be at any place, as those that an outer join fills up.</summary>
-    public bool HasNullKeysAnywhere { get; init; }
+    /// <summary>Those of <see cref="Keys"/> that also hold for NULL. The rows that an outer join fills up may be at any place.</summary>
+    public IReadOnlyList<BoundColumn[]> GroupKeys { get => field ?? Keys; init; }
 
     /// <summary><see cref="From"/> is a join.</summary>
     public bool IsJoin { get; init; }
@@ -30,13 +30,19 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     /// <summary>Whose distribution <see cref="Keys"/> are about; null when there are none.</summary>
     public TableDef? Table { get; init; }
 
-    /// <summary>The order in which the node gives its rows; empty when it has none.</summary>
-    public IReadOnlyList<(BoundColumn Column, bool IsDescending)> Order { get; init; } = [];
+    /// <summary>The order in which the node gives its rows; empty when it has none. Its keys are columns of the relations.</summary>
+    public IReadOnlyList<BoundSortKey> Order { get; init; } = [];
+
+    /// <summary>True when there is an order that an exchange can keep. It sorts NULL before all values, as an index does.</summary>
+    public bool HasIndexOrder => Order.Count > 0 && Order.All(key => key.NullsFirst != key.Descending);
 
     /// <summary>Conditions that could not be written, over the node's row. Only of a single scan.</summary>
     public IReadOnlyList<BoundExpression> Rest { get; init; } = [];
 
     public string FromWhere => $"FROM {From}{(Conditions.Count == 0 ? "" : " WHERE " + string.Join(" AND ", Conditions))}";
+
+    /// <summary>True when rows with equal values of these expressions are at one place.</summary>
+    public bool HasWholeGroups(BoundExpression[] key) => OnlyKey is not null || GroupKeys.Any(placed => placed.All(key.Contains));
 
     /// <summary>An expression over the node's row, over columns of the relations.</summary>
     public BoundExpression Over(BoundExpression expression) => Over(expression, Row);

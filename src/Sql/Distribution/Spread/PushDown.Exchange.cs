@@ -44,6 +44,7 @@ internal sealed partial class PushDown
             JoinNode or IndexLookupJoinNode => !isOrdered,
             AggregateNode groups => !groups.Sorted || !isOrdered,
             DistinctNode distinct => !limited.Contains(distinct),
+            WindowNode => true,
             _ => false,
         };
         if (!(mayChangeOrder || node is AggregateNode or TopNNode) || isFallback || atHome.Count > 0 || !IsLarge(node))
@@ -58,7 +59,7 @@ internal sealed partial class PushDown
             DistinctNode distinct => Distinct(distinct),
             TopNNode top => TopN(top),
             _ => null,
-        } ?? (mayChangeOrder ? Join(node, isOrdered: false) : null);
+        } ?? (mayChangeOrder ? Join(node, isOrdered && Source(node) is WindowNode) : null);
         tried = null;
         if (plan is not TogetherNode together)
         {
@@ -97,6 +98,7 @@ internal sealed partial class PushDown
             JoinNode join => join.Left.Estimate.Rows + join.Right.Estimate.Rows,
             IndexLookupJoinNode join => join.Left.Estimate.Rows * FragmentFrom.RowsOfLookup,
             AggregateNode { Keys.Count: > 0 } or AggregateNode { Aggregates: [{ Distinct: true }, ..] } or DistinctNode => node.Children[0].Estimate.Rows,
+            WindowNode window => window.Estimate.Rows,
             _ => -1,
         };
         return rows >= LeastExchanged || node.Children.Any(IsLarge);

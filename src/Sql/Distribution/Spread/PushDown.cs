@@ -51,16 +51,17 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
-        AggregateNode or DistinctNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
+        AggregateNode or DistinctNode or DistinctOnNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),
+        DistinctOnNode { Input: SortNode sort } distinct => DistinctOn(distinct, sort),
         TopNNode top => TopN(top),
         LimitNode { TieKeys: null, Count: not null } limit => Limit(limit),
         ProjectNode { Input: TableScanNode } project => Project(project, isOrdered),
         TableScanNode scan => Scan(scan, isOrdered) ?? Tuples(scan),
-        _ when IsJoin(node) => Join(node, isOrdered) ?? Lifted(node, isOrdered),
+        _ when IsCompound(node) => Join(node, isOrdered) ?? Lifted(node, isOrdered),
         _ => null,
     } ?? Inputs(node, isOrdered);
 
@@ -71,22 +72,16 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Holders.Any(holder => holder.Spread is not null && isSpread(holder.SpaceId)) ? node with { Places = places } : node;
 
     /// <summary>True for a join, under conditions and projections.</summary>
-    private static bool IsJoin(PlanNode node)
-    {
-        StackGuard.Check();
-        return node switch
-        {
-            FilterNode filter => IsJoin(filter.Input),
-            ProjectNode project => IsJoin(project.Input),
-            _ => node is JoinNode or IndexLookupJoinNode,
-        };
-    }
+    private static bool IsJoin(PlanNode node) => Source(node) is JoinNode or IndexLookupJoinNode;
 
-    /// <summary>The join that a node stands on.</summary>
+    /// <summary>True for a join or a window, under conditions and projections.</summary>
+    private static bool IsCompound(PlanNode node) => IsJoin(node) || Source(node) is WindowNode;
+
+    /// <summary>The join or window that a node stands on.</summary>
     private static PlanNode JoinOf(PlanNode node)
     {
         StackGuard.Check();
-        return node is JoinNode or IndexLookupJoinNode ? node : JoinOf(node.Children[0]);
+        return node is JoinNode or IndexLookupJoinNode or WindowNode ? node : JoinOf(node.Children[0]);
     }
 
     private FragmentQuery? Query(PlanNode node) => node switch
@@ -97,7 +92,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
                 ? FragmentQuery.OfScan(scan, catalog, allKnow)
                 : null,
-        _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows) : null,
+        _ => IsCompound(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows) : null,
     };
 
     /// <summary>A query whose conditions are all answered elsewhere, with the outputs of a projection over its rows, or the rows as they are.</summary>
@@ -206,6 +201,11 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode? Distinct(DistinctNode node) =>
         Selection(node.Input) is { Width: > 0 } query ? Together(query, node with { Input = query.Node([], isMerged: false, head: "DISTINCT ") }, node, isOrdered: false) : null;
 
+    private PlanNode? DistinctOn(DistinctOnNode node, SortNode sort) =>
+        Selection(sort.Input) is { } query && query.TryDistinctOn(node, sort) is { } first
+            ? Together(query, node with { Input = first }, node, isOrdered: true)
+            : null;
+
     private PlanNode? TopN(TopNNode node) => node.Keys.All(key => key.Expression is BoundSlot) && Selection(node.Input) is { } query
         ? Together(query, node with { Input = query.Node(node.Keys, isMerged: false, limit: query.Limit(node.Count, node.Offset)) }, node, isOrdered: true)
         : null;
@@ -237,6 +237,9 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         DistinctNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         DistinctOnNode n => n with { Input = Rewrite(n.Input, true) },
         MaterialiseNode n => n with { Input = Rewrite(n.Input, isOrdered) },
+
+        // A window's sort is stable, so its calls see the order of a scan between peers.
+        WindowNode { Input: SortNode sort } n => n with { Input = sort with { Input = Rewrite(sort.Input, !IsJoin(sort.Input)) } },
         WindowNode n => n with { Input = Rewrite(n.Input, true) },
         _ => LargeInputs(node, isOrdered),
     };

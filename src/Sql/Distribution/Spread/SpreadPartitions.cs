@@ -19,11 +19,12 @@ internal sealed class SpreadPartitions
     /// <param name="isCommitted">A fragment finds its table in the committed catalog, also one that runs at the home.</param>
     public static SpreadPartitions? Below(PlanNode node, Func<uint, bool> isSpread, Func<TableDef, bool> isCommitted)
     {
-        ProjectNode? project = node is AggregateNode ? null : node.Children[0] as ProjectNode;
-        return (project?.Input ?? node.Children[0]) is PartitionScanNode partitions
+        PlanNode input = node is DistinctOnNode { Input: SortNode sort } ? sort.Input : node.Children[0];
+        ProjectNode? project = node is AggregateNode ? null : input as ProjectNode;
+        return (project?.Input ?? input) is PartitionScanNode partitions
             && partitions.Holders.Any(holder => isSpread(holder.Table.SpaceId))
-            && partitions.Inputs.All(input => input is FullScanNode or IndexScanNode { Range.MovesNulls: false }
-                && ((TableScanNode)input).Table is { Spread: not null } table && isCommitted(table))
+            && partitions.Inputs.All(scan => scan is FullScanNode or IndexScanNode { Range.MovesNulls: false }
+                && ((TableScanNode)scan).Table is { Spread: not null } table && isCommitted(table))
                 ? new SpreadPartitions(node, project, partitions)
                 : null;
     }
@@ -49,8 +50,9 @@ internal sealed class SpreadPartitions
         PartitionScanNode all = partitions with { Inputs = inputs, Order = node is LimitNode ? partitions.Order : [] };
         return node switch
         {
-            AggregateNode groups => InGroupOrder(merging! with { Input = all with { NeedsInput = true } }, groups.Sorted && isOrdered),
+            AggregateNode groups => InGroupOrder(merging! with { Input = all }, groups.Sorted && isOrdered),
             DistinctNode distinct => distinct with { Input = all },
+            DistinctOnNode { Input: SortNode sort } distinct => distinct with { Input = sort with { Input = all } },
             TopNNode top => top with { Input = all },
             _ => (LimitNode)node with { Input = project is null ? all : project with { Input = all } },
         };
@@ -71,6 +73,10 @@ internal sealed class SpreadPartitions
             query.Node(top.Keys, isMerged: false, limit: query.Limit(top.Count, top.Offset)),
         DistinctNode when query.TrySelect((PlanNode?)project ?? scan) && query.Width > 0 =>
             query.Node([], isMerged: false, head: "DISTINCT "),
+
+        // A merge of the partitions would decide between equal rows.
+        DistinctOnNode { Input: SortNode sort } distinct when partitions.Order.Count == 0 && query.TrySelect((PlanNode?)project ?? scan) =>
+            query.TryDistinctOn(distinct, sort),
         _ => null,
     };
 

@@ -34,6 +34,6 @@ internal sealed class ChosenInputs(PartitionScanNode node, Evaluator[] operands)
             }
         }
 
-        return chosen.Count == 0 && node.NeedsInput ? [0] : chosen;
+        return chosen;
     }
 }

@@ -9,7 +9,10 @@ internal sealed record MergedAggregate(IReadOnlyList<(string Name, SqlType Type)
 /// <summary>Which aggregates can be computed in parts with exactly the same result. Sums of floating point numbers cannot: they depend on the order.</summary>
 internal static class MergingAggregates
 {
-    private static readonly FunctionDef Counts = Aggregates.Define("count", [SqlType.Int8], SqlType.Int8, (_, _, _) => new IntSumState(asNumeric: false));
+    private static readonly FunctionDef Counts = Aggregates.Define("count", [SqlType.Int8], SqlType.Int8, (_, _, _) => new PartialCountState());
+
+    private static readonly FunctionDef Sums =
+        Aggregates.Define("sum", [SqlType.Int8], SqlType.Int8, (_, _, _) => new IntSumState(asNumeric: false));
 
     private static readonly FunctionDef Average = Aggregates.Define("avg", [SqlType.Numeric, SqlType.Int8], SqlType.Numeric, (_, _, _) => new PartialAverageState());
 
@@ -22,7 +25,7 @@ internal static class MergingAggregates
             case "count" when function.ArgumentTypes.Count <= 1:
                 return new MergedAggregate([("count", SqlType.Int8)], Resolved(Counts, [SqlType.Int8], SqlType.Int8));
             case "sum" when argument == SqlType.Int4 || argument == SqlType.Int2:
-                return new MergedAggregate([("sum", SqlType.Int8)], Resolved(Counts, [SqlType.Int8], SqlType.Int8));
+                return new MergedAggregate([("sum", SqlType.Int8)], Resolved(Sums, [SqlType.Int8], SqlType.Int8));
             case "sum" when argument == SqlType.Int8 || argument == SqlType.Numeric:
                 return new MergedAggregate([("sum", SqlType.Numeric)], FunctionTable.BuiltIn.Resolve("sum", [SqlType.Numeric]));
             case "avg" when argument is { IsInteger: true } || argument == SqlType.Numeric:
@@ -38,6 +41,16 @@ internal static class MergingAggregates
 
     private static ResolvedFunction Resolved(FunctionDef definition, SqlType[] arguments, SqlType result) =>
         new() { Definition = definition, ArgumentTypes = arguments, ResultType = result };
+}
+
+/// <summary>The sum of counts. It is 0 without any, as when no partition is read or no place has a group.</summary>
+internal sealed class PartialCountState : AggregateState
+{
+    private long count;
+
+    public override void Accumulate(ReadOnlySpan<Datum> arguments) => count += arguments[0].AsInt;
+
+    public override Datum Finish() => Datum.Int(count);
 }
 
 /// <summary>Average of sums with their numbers of rows.</summary>

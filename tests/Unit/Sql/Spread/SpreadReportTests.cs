@@ -1,0 +1,119 @@
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>Windows, DISTINCT ON, grouping sets and NOT IN run where the rows are, and give the answers of one replicaset.</summary>
+public sealed class SpreadReportTests
+{
+    /// <summary>Each query with a part of its fragment. Many have peers, which the order of the scan decides between.</summary>
+    private static readonly (string Sql, string Fragment)[] AtPlaces =
+    [
+        ("select k, id, row_number() over (partition by k order by a % 3) from t", "row_number() OVER (PARTITION BY "),
+        ("select * from (select id, rank() over (partition by k order by a desc) r from t) q where r <= 2", " WHERE (t2.\"c"),
+        ("select k, array_agg(id) over (partition by k) from (select * from t where a > 9 order by a desc) q", "array_agg("),
+        ("select id, lag(id) over (partition by a % 5) from t where v <> 'v9'", " ORDER BY "),
+        ("select id, sum(a) filter (where a > 7) over (partition by k order by id rows 2 preceding) from t", "ROWS BETWEEN $"),
+        ("select id, lag(v) over (order by a) from t where k = 7", "lag("),
+        ("select p.id, t.id, count(t.a) over (partition by p.id order by t.id) from p left join t on t.k = p.id", "count(t"),
+        ("select distinct on (k) k, id from t order by k, a % 3 desc", "SELECT DISTINCT ON (1) "),
+        ("select distinct on (a % 7) id from t", "SELECT DISTINCT ON (2) "),
+        ("select a % 2, a % 3, count(*), avg(a) from t group by rollup (1, 2) order by 1, 2", " GROUP BY 1, 2"),
+        ("select a % 2, count(*), sum(a) from t where v = 'none' group by rollup (1)", " GROUP BY 1"),
+        ("select count(*) from t where a not in (select id * 3 from g)", " NOT IN (SELECT "),
+        ("select count(*) from t where a not in (select nullif(id, 5) from g)", " NOT IN (SELECT "),
+        ("select count(*) from p where id not in (select k from t where a > 1150)", "NOT EXISTS (SELECT "),
+    ];
+
+    [Fact]
+    public async Task Places_compute_them_and_keep_the_order_of_one_replicaset()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create index on t (a)");
+        foreach ((string sql, string fragment) in AtPlaces)
+        {
+            Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
+            string plan = await twins.Spread.LinesAsync("explain (analyze, costs off) " + sql);
+            Assert.True(plan.Contains(fragment, StringComparison.Ordinal) && !plan.Contains("At home", StringComparison.Ordinal), plan);
+        }
+    }
+
+    [Fact]
+    public async Task A_member_of_the_last_release_gets_none_of_the_new_fragments()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync("0.2.0");
+        foreach ((string sql, _) in AtPlaces)
+        {
+            await twins.RunAsync(sql);
+            Assert.DoesNotMatch(@"OVER \(|DISTINCT ON|NOT IN \(SELECT", await twins.Spread.LinesAsync("explain (costs off) " + sql));
+        }
+    }
+
+    [Fact]
+    public async Task A_window_sees_only_the_rows_that_a_policy_shows()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create user reader with password 'Long-Passw0rd'; grant select on t to reader;
+            alter table t enable row level security; create policy low on t using (k <> 7 and a < 600)
+            """);
+        await twins.RunAsync("set role reader");
+        const string Query = "select max(n) from (select k, count(*) over (partition by k) n from t) q where 100 / (k - 7) <> 12345";
+        Assert.Equal("(6)", await twins.RunAsync(Query));
+        Assert.Contains("count(*) OVER (", await twins.Spread.LinesAsync("explain (costs off) " + Query), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0.0)]
+    public Task Generated_queries_give_the_same_rows(double? leastExchanged) => CompareAsync(3, seed: 1, queries: 150, leastExchanged);
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0.0)]
+    [Trait("speed", "long")]
+    public async Task So_they_do_under_more_seeds(double? leastExchanged)
+    {
+        for (int seed = 2; seed < 6; seed++)
+        {
+            await CompareAsync(2 + (seed % 3), seed, queries: 1000, leastExchanged);
+        }
+    }
+
+    private static async Task CompareAsync(int count, int seed, int queries, double? leastExchanged)
+    {
+        await using SpreadPlaces one = await SpreadPlaces.OpenAsync(1);
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(count, leastExchanged: leastExchanged);
+        await using SqlClient here = new(one.Bench.Session()), spread = new(places.Bench.Session());
+        await here.RunAsync(ReportQueries.Setup);
+        await spread.RunAsync(ReportQueries.Setup);
+        await places.SpreadAsync();
+        var made = new ReportQueries(new Random(seed));
+        int windows = 0;
+        for (int i = 0; i < queries; i++)
+        {
+            if (i == queries * 2 / 3)
+            {
+                // The maps differ from here on, and the transaction reads its own writes.
+                await places.Coordinator.MoveAsync(
+                    places.Bench.Engine.SpreadTables.First(), [.. Enumerable.Range(1, 500)], "home", CancellationToken.None);
+                string writes = $"begin; {string.Join(';', JoinQueries.Writes)}";
+                await here.RunAsync(writes);
+                await spread.RunAsync(writes);
+            }
+
+            string sql = made.Next(), expected = await RowsAsync(here, sql), plan = await spread.LinesAsync("explain (costs off) " + sql);
+            string actual = await RowsAsync(spread, sql);
+            Assert.True(expected == actual, $"seed {seed}: {sql}\nexpected {expected}\nactual   {actual}\n{plan}");
+            windows += plan.Contains(" OVER (", StringComparison.Ordinal) ? 1 : 0;
+        }
+
+        Assert.InRange(windows, queries / 6, queries);
+    }
+
+    private static async Task<string> RowsAsync(SqlClient client, string sql)
+    {
+        IEnumerable<string> lines = (await client.LinesAsync(sql)).Split('\n');
+        return string.Join(" / ", sql.StartsWith("select distinct", StringComparison.Ordinal) ? lines : lines.Order(StringComparer.Ordinal));
+    }
+}
