@@ -18,7 +18,7 @@ internal static class BuiltInFunctions
         TimeTzFunctions.Add(builder);
         ComparisonFunctions.Add(builder);
         MathFunctions.Add(builder);
-        builder.AddAll(FunctionOrigin.Added, OperatorFunctions.Add);
+        OperatorFunctions.Add(builder);
         DateTimeFunctions.Add(builder);
         DateTimeParts.Add(builder);
         FormattingFunctions.Add(builder);
@@ -39,10 +39,15 @@ internal static class BuiltInFunctions
         StatisticAggregates.Add(builder);
         OrderedSetAggregates.Add(builder);
         WindowFunctions.Add(builder);
-        builder.AddAll(
-            FunctionOrigin.Added, HashFunctions.Add, RowIdentity.Add, MacAddressFunctions.Add, PointFunctions.Add,
-            ShapeFunctions.Add, XmlFunctions.Add,
-            CollationFunctions.Add, SnapshotFunctions.Add, LargeObjectFunctions.Add);
+        HashFunctions.Add(builder);
+        RowIdentity.Add(builder);
+        MacAddressFunctions.Add(builder);
+        PointFunctions.Add(builder);
+        ShapeFunctions.Add(builder);
+        XmlFunctions.Add(builder);
+        CollationFunctions.Add(builder);
+        SnapshotFunctions.Add(builder);
+        LargeObjectFunctions.Add(builder);
         ExtensionFunctions.Add(builder);
         return builder;
     }

@@ -11,13 +11,6 @@ internal sealed class FunctionBuilder
 
     internal void Add(FunctionDef function) => functions.Add(function);
 
-    internal void AddAll(FunctionOrigin origin, params Action<FunctionBuilder>[] lists)
-    {
-        int first = functions.Count;
-        Array.ForEach(lists, list => list(this));
-        functions[first..].ForEach(function => function.Origin = origin);
-    }
-
     internal void Unary(string name, SqlType argument, SqlType result, Func<Datum, Datum> body) =>
         functions.Add(new FunctionDef { Name = name, Parameters = [argument], Result = result, Unary = body });
 

@@ -38,31 +38,12 @@ public delegate AggregateState AggregateFactory(IReadOnlyList<SqlType> argumentT
 /// <summary>Value of a window function for the row at <paramref name="row"/> of its partition.</summary>
 public delegate Datum WindowBody(IWindowRows rows, int row);
 
-/// <summary>Decides whether a user's function of the same name comes before a built-in one.</summary>
-internal enum FunctionOrigin
-{
-    /// <summary>It comes first, as in PostgreSQL.</summary>
-    Released,
-
-    /// <summary>Release 0.2.0 did not have it, so a user's function comes first.</summary>
-    Added,
-
-    /// <summary>A user's function comes first, and the name is found under every schema.</summary>
-    Extension,
-}
-
 /// <summary>A registered function: its signature and one of the bodies.</summary>
 public sealed class FunctionDef
 {
-    /// <summary>Its <see cref="Set"/> or its <see cref="Window"/>. No function has both.</summary>
-    private readonly Delegate? bodyOfKind;
-
     public required string Name { get; init; }
 
     public FunctionKind Kind { get; init; }
-
-    /// <summary>Set before the function is registered.</summary>
-    internal FunctionOrigin Origin { get; set; }
 
     /// <summary>Types of the fixed parameters; may be polymorphic (anyelement, anyarray, anycompatible, any).</summary>
     public required IReadOnlyList<SqlType> Parameters { get; init; }
@@ -93,7 +74,7 @@ public sealed class FunctionDef
 
     public ScalarFactory? Factory { get; init; }
 
-    public SetBody? Set { get => bodyOfKind as SetBody; init => bodyOfKind = value; }
+    public SetBody? Set { get; init; }
 
     /// <summary>Set functions: names and types of the columns; null means one column named like the function with the result type.</summary>
     public IReadOnlyList<(string Name, SqlType Type)>? Columns { get; init; }
@@ -103,7 +84,7 @@ public sealed class FunctionDef
     /// <summary>Aggregates that are called with WITHIN GROUP (ORDER BY value), which is their last argument.</summary>
     public bool IsOrderedSet { get; init; }
 
-    public WindowBody? Window { get => bodyOfKind as WindowBody; init => bodyOfKind = value; }
+    public WindowBody? Window { get; init; }
 
     /// <summary>Oid in pg_proc: PostgreSQL's for the few that clients look up, else assigned when registered.</summary>
     public uint Oid { get; internal set; }

@@ -31,13 +31,6 @@ public sealed class FunctionTable
     /// <summary>The functions about the instance, its sessions and its catalog. Set before the first session opens.</summary>
     internal HashSet<FunctionDef> OfCatalog { get; set; } = [];
 
-    /// <summary>The earliest origin among the functions of a name.</summary>
-    internal FunctionOrigin OriginOf(string name) =>
-        Named(name).Select(function => function.Origin).DefaultIfEmpty().Min();
-
-    /// <summary>True when release 0.2.0 has no function of this name.</summary>
-    internal bool IsLater(string name) => OriginOf(name) != FunctionOrigin.Released && !ExtensionFunctions.WasReleased(name);
-
     /// <summary>Adds a function. Thread-safe; 42723 when the name has these parameter types already.</summary>
     public void Register(FunctionDef function) => AddAll([function]);
 

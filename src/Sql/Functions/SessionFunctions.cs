@@ -38,7 +38,7 @@ internal static class SessionFunctions
         }
 
         AddIfAssigned(builder, "txid_current");
-        builder.AddAll(FunctionOrigin.Added, later => AddIfAssigned(later, "pg_current_xact_id"));
+        AddIfAssigned(builder, "pg_current_xact_id");
     }
 
     private static void AddIfAssigned(FunctionBuilder builder, string name) => builder.Scalar(

@@ -18,8 +18,8 @@ internal static class DeparseFunctions
         Add("format_type", T, [O, I], (arguments, context) => arguments[0].IsNull
             ? Datum.Null
             : Datum.Text(TypeModifier.Format(context.Catalog(), arguments.Oid(0), arguments[1].IsNull ? null : (int)arguments[1].AsInt)), Volatility.Stable, strict: false);
-        AddAll(FunctionOrigin.Added, () => Add("oidvectortypes", T, [SqlType.OidVector], (arguments, context) => Datum.Text(string.Join(
-            ", ", arguments[0].AsArray.Elements.Select(oid => TypeModifier.Format(context.Catalog(), (uint)oid.AsInt, null))))));
+        Add("oidvectortypes", T, [SqlType.OidVector], (arguments, context) => Datum.Text(string.Join(
+            ", ", arguments[0].AsArray.Elements.Select(oid => TypeModifier.Format(context.Catalog(), (uint)oid.AsInt, null)))));
         AddOverloads("pg_get_expr", T, [[SqlType.PgNodeTree, O], [SqlType.PgNodeTree, O, B], [T, O], [T, O, B]], (arguments, context) =>
             Datum.Text(ExpressionText.Print(arguments[0].AsText, context.Catalog().FindRelation(arguments.Oid(1)) as TableDef, context, arguments is [_, _, { AsBool: true }])));
         AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context, arguments.Oid(0), arguments is [_, { AsBool: true }])));

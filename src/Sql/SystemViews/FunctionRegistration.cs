@@ -34,14 +34,6 @@ internal static class FunctionRegistration
 
     public static void Add(FunctionDef function) => Collected.Add(function);
 
-    /// <summary>Registers lists of functions that release 0.2.0 did not have.</summary>
-    public static void AddAll(FunctionOrigin origin, params Action[] lists)
-    {
-        int first = Collected.Count;
-        Array.ForEach(lists, list => list());
-        Collected[first..].ForEach(function => function.Origin = origin);
-    }
-
     /// <summary>Puts what was collected into the function table.</summary>
     public static void Finish()
     {

@@ -18,14 +18,15 @@ public static class SystemCatalog
         RecoveryRows.Register();
         InstanceFunctions.Register();
         MonitoringRows.Register();
-        FunctionRegistration.AddAll(Functions.FunctionOrigin.Extension, StatementRows.Register);
+        StatementRows.Register();
         TableScript.Register();
         TypeScript.Register();
         PolicyRows.Register();
         RoutineRows.Register();
         AccessLists.Register();
         DumpFunctions.Register();
-        FunctionRegistration.AddAll(Functions.FunctionOrigin.Added, KeyPrimaryFunction.Register, InformationSchemaFunctions.Register);
+        KeyPrimaryFunction.Register();
+        InformationSchemaFunctions.Register();
         FunctionRegistration.Finish();
         return true;
     });

@@ -20,17 +20,12 @@ internal static class TypeFunctions
                 Parameters = [.. arguments.Select(argument => SqlType.ByOid(argument) ?? SqlType.Any)],
                 Result = SqlType.ByOid(result) ?? SqlType.Any,
                 Volatility = Volatility.Immutable,
-                Origin = arguments.Append(result).Any(type => IsOfLater(type, name)) ? FunctionOrigin.Added : FunctionOrigin.Released,
                 Factory = (types, _) => name.EndsWith("send", StringComparison.Ordinal)
                     ? Send(Types.TypeCodec.For(types[0]))
                     : (_, _) => throw new DbException(SqlStates.FeatureNotSupported, $"function {name} cannot be called from SQL"),
             });
         }
     }
-
-    /// <summary>The functions of enums and ranges are older than the polymorphic types that they take.</summary>
-    private static bool IsOfLater(uint oid, string function) =>
-        SqlType.ByOid(oid) is { ComesLast: true } type && (type.Category != 'P' || function.StartsWith("any", StringComparison.Ordinal));
 
     private static ScalarBody Send(Types.TypeCodec codec) => (arguments, context) =>
     {

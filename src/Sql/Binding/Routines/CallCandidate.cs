@@ -19,7 +19,7 @@ internal sealed record CallCandidate(FunctionDef Definition, StoredFunction? Fun
     {
         CheckNames(call);
         var candidates = new List<CallCandidate>();
-        bool comesLast = ExtensionFunctions.HasName(call.Name.Name) || builtIn.OriginOf(call.Name.Name) != FunctionOrigin.Released;
+        bool comesLast = ExtensionFunctions.HasName(call.Name.Name) || ReleasedFunctions.Lack(call.Name.Name);
         foreach (SchemaDef schema in catalog.SchemasOfFunctions(call.Name.Schema)
             .OrderBy(schema => comesLast && schema.Oid == CatalogOids.PgCatalog))
         {

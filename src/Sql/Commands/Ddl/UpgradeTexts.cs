@@ -63,9 +63,9 @@ internal sealed class UpgradeTexts
     {
         string[] later =
         [
-            .. notes.BuiltInCalls.Where(FunctionTable.BuiltIn.IsLater).Select(name => $"function {name}"),
+            .. notes.BuiltInCalls.Where(ReleasedFunctions.Lack).Select(name => $"function {name}"),
             .. notes.Values.Values.Where(value => value.Type.ComesLast).Select(value => $"type {value.Type.DisplayName}"),
-            .. notes.BuiltInOperators.Where(sign => sign.Origin != FunctionOrigin.Released).Select(sign => $"operator {sign.Name}"),
+            .. notes.BuiltInOperators.Where(ExtensionFunctions.Include).Select(sign => $"operator {sign.Name}"),
         ];
         if (later is [var first, ..])
         {

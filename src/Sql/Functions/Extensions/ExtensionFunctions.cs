@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Picodata.Core;
 
 namespace Picodata.Sql.Functions;
@@ -12,28 +13,29 @@ internal static class ExtensionFunctions
         "pgp_pub_decrypt", "pgp_pub_decrypt_bytea", "pgp_pub_encrypt", "pgp_pub_encrypt_bytea", "populate_record", "querytree",
     ];
 
-    /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
-    public static bool HasName(string name) =>
-        name is "gen_random_uuid" || FunctionTable.BuiltIn.OriginOf(name) == FunctionOrigin.Extension;
+    /// <summary>The tables of functions and of operators fill it while they are made.</summary>
+    private static readonly ConcurrentDictionary<FunctionDef, bool> Added = new();
 
-    /// <summary>True for the functions of extensions that release 0.2.0 has.</summary>
-    public static bool WasReleased(string name) => name is "digest" or "hmac" or "uuid_generate_v3" or "uuid_generate_v4"
-        or "uuid_generate_v5" or "uuid_nil" or "uuid_ns_dns" or "uuid_ns_oid" or "uuid_ns_url" or "uuid_ns_x500";
+    /// <summary>True when only extensions have the name. It is then found under every schema, and a user's function comes first.</summary>
+    public static bool HasName(string name) => name is "gen_random_uuid" or "pg_stat_statements_reset"
+        || (FunctionTable.BuiltIn.Named(name) is [_, ..] named && named.All(Include));
+
+    /// <summary>True for a function or operator of an extension.</summary>
+    public static bool Include(FunctionDef function) => Added.ContainsKey(function);
 
     public static bool Lacks(string name) => Missing.Contains(name);
 
     /// <summary>Call this after the other lists, because some of these functions build on theirs.</summary>
-    public static void Add(FunctionBuilder builder) => builder.AddAll(
-        FunctionOrigin.Extension, TrigramFunctions.Add, UuidFunctions.Add, CryptoFunctions.Add, PgpFunctions.Add, CitextFunctions.Add,
+    public static void Add(FunctionBuilder builder) => AddAll(
+        builder, TrigramFunctions.Add, UuidFunctions.Add, CryptoFunctions.Add, PgpFunctions.Add, CitextFunctions.Add,
         HstoreFunctions.Add, LtreeFunctions.Add, IntArrayFunctions.Add, FuzzyMatchFunctions.Add, Unaccent.Add, NormalRandom.Add);
 
     /// <inheritdoc cref="Add"/>
-    public static void AddOperators(FunctionBuilder builder) => builder.AddAll(
-        FunctionOrigin.Extension, TrigramFunctions.AddOperators, CitextFunctions.AddOperators, HstoreFunctions.AddOperators,
+    public static void AddOperators(FunctionBuilder builder) => AddAll(
+        builder, TrigramFunctions.AddOperators, CitextFunctions.AddOperators, HstoreFunctions.AddOperators,
         LtreeFunctions.AddOperators, IntArrayFunctions.AddOperators);
 
-    public static void AddPrefix(FunctionBuilder builder) =>
-        builder.AddAll(FunctionOrigin.Extension, HstoreFunctions.AddPrefix, IntArrayFunctions.AddPrefix);
+    public static void AddPrefix(FunctionBuilder builder) => AddAll(builder, HstoreFunctions.AddPrefix, IntArrayFunctions.AddPrefix);
 
     public static IEnumerable<Cast> Casts() => CitextFunctions.Casts().Concat(HstoreFunctions.Casts());
 
@@ -41,4 +43,14 @@ internal static class ExtensionFunctions
     public static Datum[] Elements(Datum array) => Array.Exists(array.AsArray.Elements, element => element.IsNull)
         ? throw new DbException(SqlStates.NullValueNotAllowed, "array must not contain nulls")
         : array.AsArray.Elements;
+
+    private static void AddAll(FunctionBuilder builder, params Action<FunctionBuilder>[] lists)
+    {
+        int first = builder.Functions.Count;
+        Array.ForEach(lists, list => list(builder));
+        foreach (FunctionDef function in builder.Functions.Skip(first))
+        {
+            Added[function] = true;
+        }
+    }
 }

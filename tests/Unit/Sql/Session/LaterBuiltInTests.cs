@@ -145,19 +145,12 @@ public sealed class LaterBuiltInTests
         Assert.Equal("(yX)", await client.RunAsync("select joined from v"));
     }
 
-    /// <summary>The file has the names in pg_proc of 0.2.0. An unmarked later function would hide a user's own one.</summary>
     [Fact]
-    public async Task Exactly_the_functions_that_the_last_release_lacked_are_marked()
+    public async Task Every_function_of_the_last_release_still_exists()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
-        string[] released = File.ReadAllText(Reference.SqlReference.Beside("functions-0.2.0.txt")).Split();
 
-        string[] wrong =
-        [
-            .. FunctionTable.BuiltIn.All.Select(function => function.Name).Distinct()
-                .Where(name => FunctionTable.BuiltIn.IsLater(name) == released.Contains(name)),
-        ];
-
-        Assert.True(wrong is [], string.Join(' ', wrong));
+        Assert.False(ReleasedFunctions.Lack("abs"));
+        Assert.Empty(ReleasedFunctions.Names.Except(FunctionTable.BuiltIn.All.Select(function => function.Name)));
     }
 }
