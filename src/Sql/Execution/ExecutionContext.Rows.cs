@@ -85,9 +85,13 @@ public sealed partial class ExecutionContext
     /// </summary>
     internal bool IsKeyAction { get; set; }
 
-    /// <summary>True for a row that is neither locked nor changed: this statement has changed it, or it stands in the place of one that was waited for.</summary>
-    internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey) =>
-        Changed.HasOwn(spaceId, primaryKey) || (!IsKeyAction && Transaction.WasDeletedMeanwhile(spaceId, primaryKey));
+    /// <summary>True for a row that is not to be locked: the statement has changed it, or <see cref="SuccessorRows.Skips"/> it.</summary>
+    internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey, out Task? again, bool isLimited = false)
+    {
+        again = null;
+        return Changed.HasOwn(spaceId, primaryKey)
+            || Changed.Successors.Skips(Transaction, spaceId, primaryKey, mayLeave: !IsKeyAction && !isLimited, out again);
+    }
 
     internal bool TryGetLatest(uint spaceId, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Spread?.Find(spaceId) is { } table
         ? Spread.Transaction.TryGetLatest(table, indexId, key, out tuple)

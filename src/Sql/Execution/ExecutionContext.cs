@@ -69,6 +69,7 @@ public sealed partial class ExecutionContext
         KeyChanges = null;
         PendingTriggers = null;
         Changed.ForgetInside();
+        Changed.Successors.Reset();
         steps = 0;
         Cells = cells == 0 ? [] : new Datum[cells];
         Locals = locals == 0 ? [] : new Datum[locals];

@@ -20,6 +20,9 @@ public sealed unsafe partial class Transaction
     /// <summary>READ COMMITTED: an earlier run of this statement waited for the row, and who held it has deleted it and committed.</summary>
     public bool WasDeletedMeanwhile(uint spaceId, ReadOnlySpan<byte> primaryKey) => deletedMeanwhile?.Contains(LockKeyOf(spaceId, primaryKey)) == true;
 
+    /// <summary>The statement's next run takes the new rows for ordinary ones.</summary>
+    public void ForgetDeletedMeanwhile() => deletedMeanwhile = null;
+
     /// <summary>Under the gate, by another thread, while this transaction waits.</summary>
     internal void NoteDeletedMeanwhile(LockKey key)
     {

@@ -23,7 +23,7 @@ internal static class LockingBinder
                 clauses[0].Position);
         }
 
-        var leaves = new List<(BoundLeaf Leaf, bool IsInOuterJoin)>();
+        var leaves = new List<(BoundLeaf Leaf, bool MayBeNull)>();
         CollectLockable(from, false, leaves);
         var locked = new List<BoundTableSource>();
         foreach (LockingClause clause in clauses)
@@ -47,7 +47,7 @@ internal static class LockingBinder
 
             if (clause.Tables.Count == 0)
             {
-                foreach ((BoundLeaf Leaf, bool IsInOuterJoin) leaf in leaves)
+                foreach ((BoundLeaf Leaf, bool MayBeNull) leaf in leaves)
                 {
                     Lock(context, leaf, clause.Position, locked);
                 }
@@ -68,7 +68,7 @@ internal static class LockingBinder
 
     /// <summary>Marks a table for row locks. For a view or a subquery, marks the tables that it reads.</summary>
     private static void Lock(
-        BindingContext context, (BoundLeaf Leaf, bool IsInOuterJoin) source, int position, List<BoundTableSource> locked)
+        BindingContext context, (BoundLeaf Leaf, bool MayBeNull) source, int position, List<BoundTableSource> locked)
     {
         StackGuard.Check();
         switch (source.Leaf)
@@ -77,14 +77,14 @@ internal static class LockingBinder
                 context.NoteLock(table.Table);
                 locked.Add(PolicyBinder.Guard(context, table, PolicyCommand.Update));
                 break;
-            case BoundSubquerySource { Query: { Body: BoundSelect select } query } subquery when !source.IsInOuterJoin
+            case BoundSubquerySource { Query: { Body: BoundSelect select } query } subquery when !source.MayBeNull
                 && Conditions.CanMerge(query, select):
                 if (subquery.View is { } view)
                 {
                     context.NoteLock(view);
                 }
 
-                var leaves = new List<(BoundLeaf Leaf, bool IsInOuterJoin)>();
+                var leaves = new List<(BoundLeaf Leaf, bool MayBeNull)>();
                 CollectLockable(select.From, false, leaves);
                 BindingContext inner = subquery.View is null ? context : context.InView(subquery.View);
                 leaves.ForEach(leaf => Lock(inner, leaf, position, locked));
@@ -96,18 +96,17 @@ internal static class LockingBinder
         }
     }
 
-    private static void CollectLockable(BoundSource? source, bool isInOuterJoin, List<(BoundLeaf Leaf, bool IsInOuterJoin)> leaves)
+    private static void CollectLockable(BoundSource? source, bool mayBeNull, List<(BoundLeaf Leaf, bool MayBeNull)> leaves)
     {
         StackGuard.Check();
         if (source is BoundLeaf leaf)
         {
-            leaves.Add((leaf, isInOuterJoin));
+            leaves.Add((leaf, mayBeNull));
         }
         else if (source is BoundJoin join)
         {
-            bool isOuter = isInOuterJoin || join.Kind is not (JoinKind.Inner or JoinKind.Cross);
-            CollectLockable(join.Left, isOuter, leaves);
-            CollectLockable(join.Right, isOuter, leaves);
+            CollectLockable(join.Left, mayBeNull || join.Kind is JoinKind.Right or JoinKind.Full, leaves);
+            CollectLockable(join.Right, mayBeNull || join.Kind is JoinKind.Left or JoinKind.Full, leaves);
         }
     }
 }

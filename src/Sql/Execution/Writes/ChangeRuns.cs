@@ -51,10 +51,11 @@ internal sealed class ChangeRun : ChangingRun
 
     public override Task? Take(RowSource source)
     {
-        if (shape.Rows.Locator.WriteKey(source.Row, key) is null || Context.LeavesAlone(shape.Target.SpaceId, key.Written)
+        Task? again = null;
+        if (shape.Rows.Locator.WriteKey(source.Row, key) is null || Context.LeavesAlone(shape.Target.SpaceId, key.Written, out again)
             || (shape.Rows.MayRepeat && !seen.Add(key.Written.ToArray())))
         {
-            return null;
+            return again;
         }
 
         if (batch is null)
@@ -177,9 +178,10 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
     {
         shape.Target.Triggers?.Begin(shape.Assignments is null ? TriggerKind.Delete : TriggerKind.Update, shape.Assignments ?? [], Context.Triggers);
         TupleWriter key = Context.Writer;
-        if (!shape.Key.TryWrite([], key, Context) || Context.LeavesAlone(shape.Target.SpaceId, key.Written))
+        Task? again = null;
+        if (!shape.Key.TryWrite([], key, Context) || Context.LeavesAlone(shape.Target.SpaceId, key.Written, out again))
         {
-            return null;
+            return again;
         }
 
         WriteResult locked = Context.LockRow(shape.Target.SpaceId, key.Written, shape.TellsValues, out ReadOnlySpan<byte> latest);

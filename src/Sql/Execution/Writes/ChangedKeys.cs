@@ -12,6 +12,8 @@ internal sealed class ChangedKeys(StatementMemory memory)
 
     private Dictionary<uint, FoundKeys>? own, inside;
 
+    public SuccessorRows Successors { get; } = new();
+
     /// <summary>Begins or ends the record of the statement's own changes. It needs one when several of its parts may reach a row.</summary>
     public void RecordOwn(bool records) => own = records ? [] : null;
 

@@ -12,6 +12,9 @@ internal sealed record LockRowsShape(
     CompiledNode Input, RowLocator[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
 {
     public required RowLockMode Mode { get; init; }
+
+    /// <summary>True when a LIMIT may keep further rows from the input.</summary>
+    public bool IsLimited => Input.Node is Plans.LimitNode or Plans.TopNNode;
 }
 
 /// <summary>FOR UPDATE and FOR SHARE: all rows are found and locked before the first is given.</summary>
@@ -65,10 +68,10 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
 
             ReadOnlySpan<byte> key = writer.Written;
             uint space = table.SpaceId;
-            if (Context.LeavesAlone(space, key) || Context.Changed.HasInside(space, key))
+            if (Context.LeavesAlone(space, key, out Task? again, shape.IsLimited) || Context.Changed.HasInside(space, key))
             {
                 skip = true;
-                return null;
+                return again;
             }
 
             bool waits = shape.Waiting == RowLockWait.Wait;

@@ -138,6 +138,61 @@ public sealed class LockTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(3, false)]
+    public async Task A_waiter_with_other_rows_or_a_limit_sees_all_rows_that_were_inserted_again(int replicasets, bool isUpgraded = true)
+    {
+        await using Sessions s = await OpenAsync(replicasets, isUpgraded);
+        (string Sql, string Rows)[] waiters =
+        [
+            ("select k, v from t order by k limit 1 for update", "(1,0)"),
+            ("select k, v from t order by v, k limit 2 for share", "(1,0) (2,0)"),
+            ("select k from t where k < 5 order by k for update", "(1) (2) (3) (4)"),
+            ("update t set v = 7 where k = (select k from t order by k limit 1 for update) returning k", "(1)"),
+            ("with u as (update t set v = v + 1 returning k) select count(*) from u", "(9)"),
+            ("with u as (update t set v = 1 where k = 1 returning k), w as (update t set v = 1 where k = 2 returning k) table u union all table w",
+                "(1) (2)"),
+            ("with d as (delete from t returning k) select count(*) from d", "(9)"),
+        ];
+        foreach ((string sql, string rows) in waiters)
+        {
+            foreach (int last in (int[])[2, 9])
+            {
+                await s.A.RunAsync($"begin; delete from t where k <= {last}; insert into t select generate_series(1, {last}), 0");
+                Task<string> other = await s.BlockAsync(s.B, $"begin; {sql}");
+                await s.A.RunAsync("commit");
+                Assert.Equal((sql, rows), (sql, await other));
+                await s.B.RunAsync("rollback; update t set v = k");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_view_or_subquery_is_locked_on_the_preserved_side_of_an_outer_join(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync("create view low as select k + 1 as next, k from t where k < 5");
+        string[] sources =
+        [
+            "low left join t on t.k = next * 2", "t right join low on t.k = next * 2",
+            "(select k + 1 as next, k from t) low left join t on t.k = next * 2 left join t o on o.k = t.v",
+            "t o, lateral (select i.k + o.k as next, i.k from t i where o.k = 1) low left join t on t.k = next * 2",
+        ];
+        foreach (string from in sources)
+        {
+            string sql = $"begin; select next, t.v from {from} where low.k in (3, 4) order by 1 for update of low";
+            Assert.Equal("(4,80) (5,-)", await s.A.RunAsync(sql));
+            Assert.Equal("(1) (2) (5) (6) (7) (8) (9)", await s.B.RunAsync("select k from t order by k for update skip locked"));
+            await s.A.RunAsync("rollback");
+        }
+
+        await FailsAsync(s.A, "select * from t left join low using (k) for update of low", SqlStates.FeatureNotSupported);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(3, false)]
     public async Task A_row_that_changed_its_key_and_changed_it_back_was_not_deleted(int replicasets, bool isUpgraded = true)
     {
         await using Sessions s = await OpenAsync(replicasets, isUpgraded);
