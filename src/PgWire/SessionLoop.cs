@@ -104,8 +104,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
                 if (reader.Refusal is { } refusal)
                 {
-                    // The client knows nothing of a note, and would go on without the block that it has brought.
-                    throw type == SessionNotes.Type ? new FatalException(refusal) : refusal;
+                    throw refusal;
                 }
 
                 ValueTask handling = HandleAsync(type, body);
@@ -114,7 +113,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
             catch (Exception error) when (error is not (FatalException or ClientLostException))
             {
-                await ReportAsync(error, type).ConfigureAwait(false);
+                // The client knows nothing of a note, and would go on without the block that it has brought.
+                await (type == SessionNotes.Type ? throw new FatalException(Told(error)) : ReportAsync(error, type)).ConfigureAwait(false);
             }
 
             if (type is (byte)'Q' or (byte)'S' or (byte)'F')

@@ -230,6 +230,7 @@ internal sealed class DirectClient : IDisposable
             LastText = lastText,
             Change = Untold.TakeChange(),
         };
+        Untold.FreeMemory();
         Draws.Clear();
         activity.Clear();
         watcher.NoteEnd();
@@ -315,7 +316,13 @@ internal sealed class DirectClient : IDisposable
 
         // A prompt and a stream that is cut off say nothing about their plan.
         (reply.Prompts || stream.HasBegun ? null : route.Backoff)?.NoteReply(reply.Refusal);
-        Draws.Pending.AddRange(reply.Drawn);
+        if (reply is { Answer: not null } or { Drawn: not [] })
+        {
+            // Only the owner knows when the key's value was used, if it was.
+            Draws.Pending.Clear();
+            Draws.Pending.AddRange(reply.Drawn);
+        }
+
         return reply;
     }
 

@@ -49,6 +49,13 @@ public readonly record struct DirectReply(byte[]? Answer)
 
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 
+    /// <summary>Takes the place of a reply that cannot reach the client's instance. The home repeats a round that cannot have committed.</summary>
+    public static DirectReply Lost(DirectRequest request, string reason) => !request.MayCommit ? default : Of(
+        new DbException(
+            SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}",
+            hint: "check whether its changes were applied before running it again"),
+        request.Profile.Encoding);
+
     /// <summary>A reply whose answer is only an ErrorResponse.</summary>
     public static DirectReply Of(DbException error, ClientEncoding encoding)
     {

@@ -9,6 +9,9 @@ internal sealed class RentedRound : IDisposable
     /// <summary>A round with more statements leaves the thread that has received it, which may serve many clients.</summary>
     private const int BriefStatements = 8;
 
+    /// <summary>An error after streamed rows cannot be left to the home, so longer texts are cut to fit into the reply.</summary>
+    private const int LongestErrorText = 256 * 1024;
+
     private readonly RentedSession session;
     private readonly FrameWriter writer;
     private readonly RoundOutput output;
@@ -131,7 +134,9 @@ internal sealed class RentedRound : IDisposable
 
     private void Report(DbException error)
     {
-        messages.Report(error);
+        static string? Cut(string? text) => text?.Length > LongestErrorText ? $"{text[..LongestErrorText]}..." : text;
+        bool isCut = session.Answer.IsStreaming && Math.Max(error.Message.Length, error.Detail?.Length ?? 0) > LongestErrorText;
+        messages.Report(isCut ? new DbException(error.SqlState, Cut(error.Message)!, Cut(error.Detail), error.Hint) : error);
         hasError = true;
     }
 

@@ -91,6 +91,12 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
         lock (gate)
         {
             timer ??= waits ? time.CreateTimer(_ => Expire(), null, LongestWait, Timeout.InfiniteTimeSpan) : null;
+            if (isExpired)
+            {
+                // The session may wait for the rest as long as the client likes.
+                GiveRoomBack();
+            }
+
             return waits && !isExpired;
         }
     }
@@ -113,15 +119,20 @@ internal sealed class RoundArrival(LargeRoom room, TimeProvider time, Action? wa
     /// <summary>Call this when a round was answered or left to the session. Returns true when it was a prompted COPY.</summary>
     public bool End()
     {
-        if (HasRoom)
-        {
-            room.GiveBack();
-        }
-
+        GiveRoomBack();
         bool wasPrompted = PromptedAt is not null;
         timer?.Dispose();
-        (HasRoom, PromptedAt, copied, timer, isExpired) = (false, null, 0, null, false);
+        (PromptedAt, copied, timer, isExpired) = (null, 0, null, false);
         return wasPrompted;
+    }
+
+    private void GiveRoomBack()
+    {
+        if (HasRoom)
+        {
+            HasRoom = false;
+            room.GiveBack();
+        }
     }
 
     /// <summary>Null when a round of so many bytes cannot be direct.</summary>

@@ -66,7 +66,7 @@ internal sealed class UntoldChanges
         }
     }
 
-    /// <summary>Call this when the client has gone.</summary>
+    /// <summary>Call this when the session has taken over, or the client has gone.</summary>
     public void FreeMemory()
     {
         counted.Share?.GiveBack(counted.Bytes);

@@ -60,6 +60,20 @@ public sealed class ArrivingRoundTests
         Assert.False(New().AwaitsRest(buffer, inBlock: false));
     }
 
+    [Fact]
+    public void A_client_that_stalls_inside_a_long_message_loses_its_place()
+    {
+        (var room, var time) = (new LargeRoom(), new ManualTime());
+        var arrival = new RoundArrival(room, time, () => { });
+        var head = new ReadOnlySequence<byte>(Messages("Q500000")[..5]);
+        Assert.True(arrival.AwaitsRest(head, inBlock: false));
+
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.False(arrival.AwaitsRest(head, inBlock: false));
+        Assert.Equal(32, Enumerable.Range(0, 40).Count(_ => room.TryTake()));
+    }
+
     private static byte[] Messages(string messages) =>
         [.. messages.Split(' ').SelectMany(message => Message(message[0], int.Parse(message[1..])))];
 

@@ -164,7 +164,7 @@ internal sealed class WireClient : IAsyncDisposable
     private readonly Pipe _toServer;
     private readonly Pipe _toClient;
 
-    private WireClient(PgConnectionService service, long pauseThreshold)
+    private WireClient(PgConnectionService service, long pauseThreshold, RelayKind kind)
     {
         var options = new PipeOptions(pauseWriterThreshold: pauseThreshold, resumeWriterThreshold: pauseThreshold / 2, useSynchronizationContext: false);
         _toServer = new Pipe(options);
@@ -174,6 +174,7 @@ internal sealed class WireClient : IAsyncDisposable
             ConnectionClosed = _closed.Token,
             RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1),
         };
+        _connection.Items[typeof(RelayKind)] = kind;
         Served = service.RunAsync(_connection);
     }
 
@@ -185,13 +186,14 @@ internal sealed class WireClient : IAsyncDisposable
     public static PgConnectionService Service(Picodata.Sql.ISqlEngine engine, PgWireOptions? options = null, TimeProvider? time = null) =>
         new(engine, options ?? new PgWireOptions { LostClientGrace = TimeSpan.Zero }, time ?? TimeProvider.System, NullLogger.Instance);
 
-    public static WireClient Connect(PgConnectionService service, long pauseThreshold = 1 << 20) => new(service, pauseThreshold);
+    public static WireClient Connect(PgConnectionService service, long pauseThreshold = 1 << 20, RelayKind kind = RelayKind.Plain) =>
+        new(service, pauseThreshold, kind);
 
     /// <summary>A client that is logged in as the trusted user.</summary>
     public static async Task<WireClient> LoggedInAsync(FakeEngine engine, PgWireOptions? options = null, TimeProvider? time = null)
     {
         options = (options ?? new PgWireOptions { LostClientGrace = TimeSpan.Zero }) with { TrustedUser = "admin" };
-        var client = new WireClient(Service(engine, options, time), 1 << 20);
+        var client = Connect(Service(engine, options, time));
         await client.SendAsync(new Frames().Startup("admin"));
         await client.UntilReadyAsync();
         return client;

@@ -38,7 +38,7 @@ internal sealed class DirectFrames(Stream stream)
     /// <summary>A MessagePack array with the version.</summary>
     public static readonly byte[] Opening = [0x91, 9];
 
-    /// <summary>Far more than a request or a reply may have.</summary>
+    /// <summary>Far more than a usual request or reply has. The reader ends the stream at a longer frame, for all its clients.</summary>
     private const int MostBytes = 4 << 20;
 
     /// <summary>A buffer that large answers have filled beyond this is given up.</summary>
@@ -65,8 +65,8 @@ internal sealed class DirectFrames(Stream stream)
     /// <summary>False at the end of the stream.</summary>
     public ValueTask<bool> ReadAsync(CancellationToken cancel) => reader.ReadAsync(cancel);
 
-    /// <summary>Adds a frame to those that the next <see cref="Send"/> sends.</summary>
-    public void Write<T>(DirectFrame kind, long number, T content, Action<T, MsgPackWriter> write)
+    /// <summary>Adds a frame to those that the next <see cref="Send"/> sends. Returns false if it is too long, and adds nothing.</summary>
+    public bool Write<T>(DirectFrame kind, long number, T content, Action<T, MsgPackWriter> write)
     {
         Span<byte> head = stackalloc byte[5 + NumberBytes];
         head[4] = (byte)kind;
@@ -76,7 +76,14 @@ internal sealed class DirectFrames(Stream stream)
             int start = gathering.Length;
             gathering.WriteRaw(head);
             write(content, gathering);
+            if (gathering.Length - start > MostBytes)
+            {
+                gathering.Truncate(start);
+                return false;
+            }
+
             BinaryPrimitives.WriteInt32LittleEndian(gathering.Written(start, 4), gathering.Length - start - 4);
+            return true;
         }
     }
 

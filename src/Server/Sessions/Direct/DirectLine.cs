@@ -1,5 +1,5 @@
-using Picodata.Core;
 using Picodata.PgWire;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -50,7 +50,16 @@ internal sealed class DirectLine
             waiting.Add(number = ++lastNumber, statement);
         }
 
-        frames.Write(DirectFrame.Run, number, request, DirectRequests.Write);
+        if (!frames.Write(DirectFrame.Run, number, request, DirectRequests.Write))
+        {
+            lock (gate)
+            {
+                waiting.Remove(number);
+            }
+
+            return new(DirectReply.Left(HomeReason.TooLong));
+        }
+
         frames.SendSoon();
         return new ValueTask<DirectReply>(statement.Task);
     }
@@ -176,11 +185,7 @@ internal sealed class DirectLine
                 isLost = true;
             }
 
-            SetResult(!request.MayCommit ? default : DirectReply.Of(
-                new DbException(
-                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}",
-                    hint: "check whether its changes were applied before running it again"),
-                request.Profile.Encoding));
+            SetResult(DirectReply.Lost(request, reason));
         }
     }
 }

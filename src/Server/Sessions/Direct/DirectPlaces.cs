@@ -120,8 +120,9 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
         catch (Exception failed)
         {
+            bool isExpected = failed is PeerException or OperationCanceledException;
             here.Log.Log(
-                failed is PeerException or OperationCanceledException ? LogLevel.Debug : LogLevel.Error,
+                isExpected ? LogLevel.Debug : LogLevel.Error, isExpected ? null : failed,
                 "statements for {Owner} go through the home for now: {Reason}", owner, failed.Message);
             return null;
         }

@@ -51,12 +51,18 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
         }
     }
 
-    private static void Write(DirectFrames frames, long number, DirectReply reply) =>
-        frames.Write(DirectFrame.Reply, number, reply, DirectReplies.Write);
-
-    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<DirectReply> running, RunningRequests unanswered)
+    private static void Write(DirectFrames frames, long number, DirectRequest request, DirectReply reply)
     {
-        Write(frames, number, await running.ConfigureAwait(false));
+        if (!frames.Write(DirectFrame.Reply, number, reply, DirectReplies.Write))
+        {
+            frames.Write(DirectFrame.Reply, number, DirectReply.Lost(request, "its answer is too large"), DirectReplies.Write);
+        }
+    }
+
+    private static async Task AnswerLaterAsync(
+        DirectFrames frames, long number, DirectRequest request, ValueTask<DirectReply> running, RunningRequests unanswered)
+    {
+        Write(frames, number, request, await running.ConfigureAwait(false));
         unanswered.Remove(number);
         frames.SendSoon();
     }
@@ -80,12 +86,12 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
         ValueTask<DirectReply> running = statements.ServeAsync(request, lost);
         if (running.IsCompletedSuccessfully)
         {
-            Write(frames, frames.Number, running.Result);
+            Write(frames, frames.Number, request, running.Result);
         }
         else
         {
             unanswered.Add(frames.Number, request);
-            _ = AnswerLaterAsync(frames, frames.Number, running, unanswered);
+            _ = AnswerLaterAsync(frames, frames.Number, request, running, unanswered);
         }
     }
 }

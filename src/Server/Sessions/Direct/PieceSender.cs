@@ -26,7 +26,11 @@ internal sealed class PieceSender(DirectFrames frames, long number) : IAnswerRec
             (unconfirmed ??= []).Enqueue(taken);
         }
 
-        frames.Write(DirectFrame.Piece, number, piece, DirectReplies.WritePiece);
+        if (!frames.Write(DirectFrame.Piece, number, piece, DirectReplies.WritePiece))
+        {
+            Hear(DirectFrame.Gone);
+        }
+
         frames.Send();
         return taken.Task;
     }

@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction transaction, BlockPortals portals)
 {
     /// <summary>Each request and each reply carries the whole state, so its size is limited.</summary>
-    private const int MostSettings = 32, LongestSetting = 2048, MostSavepoints = 64;
+    private const int MostSettings = 32, LongestSetting = 2048, MostSavepoints = 64, LongestName = 256;
 
     /// <summary>The <see cref="SessionSettings.Version"/> and the <see cref="SessionTransaction.Stamp"/> after the replay.</summary>
     private (int Settings, long Stamp) start;
@@ -62,7 +62,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
 
     /// <summary>Gives a block the state that the session has now. Returns null when only a client's session can hold that.</summary>
     public BlockState? TryDescribe(BlockState block) => !portals.HasUnfinished && block.Portals is [] ? TryDescribeState(block)
-        : portals.TryDescribe() is { } open ? TryDescribeState(block with { Portals = [.. open] })
+        : portals.TryDescribe() is { } open && open.TrueForAll(HasShortNames) ? TryDescribeState(block with { Portals = [.. open] })
         : null;
 
     /// <summary>The same for all but its portals, so a statement may be running.</summary>
@@ -86,7 +86,7 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
         foreach (Savepoint savepoint in savepoints)
         {
             // An owner remembers its position only between rounds.
-            if (savepoint.Storage is not null)
+            if (savepoint.Storage is not null || savepoint.Name.Length > LongestName)
             {
                 return null;
             }
@@ -107,6 +107,9 @@ internal sealed class CarriedBlock(SessionSettings settings, SessionTransaction 
             }
             : null;
     }
+
+    private static bool HasShortNames(CarriedPortal portal) =>
+        portal.Name.Length <= LongestName && portal.Columns?.Any(column => column.Name.Length > LongestName) != true;
 
     /// <summary>Each round opens the block again, so the default transaction modes must not change.</summary>
     private static bool MayTravel(BlockSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting

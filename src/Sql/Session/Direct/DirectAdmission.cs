@@ -29,14 +29,14 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
     private bool MayStream => loneQuery is { Keyed.MayStream: true } && round.MayStream;
 
     /// <summary>Begins a round. It is refused without a lease, and when the sequence of its key may have been restarted.</summary>
-    public void Begin(RoundTerms terms, RoundWatch watch, SessionTransaction transaction, uint login)
+    public void Begin(RoundTerms terms, IDirectTicket? ticket, RoundWatch watch, SessionTransaction transaction, uint login)
     {
         bool mayWrite = audit.IsOn || !transaction.Users.AreWritesAudited(login);
-        running = new Run(terms.Ticket, watch, transaction.Catalog.Catalog.Version, mayWrite);
+        running = new Run(ticket, watch, transaction.Catalog.Catalog.Version, mayWrite);
         mayTravel = terms.MayTravel;
-        Draws.Begin(terms);
+        Draws.Begin(ticket?.Rows, terms.Drawn);
         refusal.Require(
-            terms.Ticket is null || (terms.Ticket.Version is { } version && (terms.Drawn?.LeaseVersion ?? version) == version),
+            ticket is null || (ticket.Version is { } version && (terms.Drawn?.LeaseVersion ?? version) == version),
             HomeReason.Unavailable);
     }
 
@@ -135,7 +135,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
         List<ShardAccess> accesses = keyed.AccessesOf(parameters, evaluation, Draws.DrawnFor(keyed));
 
         // Another owner would draw new values, and leave a gap.
-        if (mayTravel && Draws.Drawn is [] && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
+        if (mayTravel && !Draws.HasOwn && accesses.ConvertAll(Ticket.OtherOwnerOf) is [{ } first, ..] owners && !owners.Contains(null))
         {
             throw refusal.SendTo(first);
         }

@@ -21,6 +21,9 @@ internal sealed class DirectHandover(
     /// <summary>Bytes. Each direct statement carries the profile.</summary>
     private const int LongestProfile = 4096;
 
+    /// <summary>Bytes of <see cref="SessionState.Settings"/>. Only a long <c>application_name</c> gives more than a few thousand.</summary>
+    private const int LongestSettings = 64 * 1024;
+
     private (int OfSettings, SessionProfile? Made) profile = (-1, null);
     private (int OfSettings, byte[] Bytes) settingsState = (-1, []);
 
@@ -112,7 +115,7 @@ internal sealed class DirectHandover(
             settingsState = (settings.Version, now.AsSpan().SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now);
         }
 
-        return new SessionState(settingsState.Bytes, sequences.Drawn);
+        return settingsState.Bytes.Length > LongestSettings ? null : new SessionState(settingsState.Bytes, sequences.Drawn);
     }
 
     public void Resume(

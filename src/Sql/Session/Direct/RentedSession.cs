@@ -69,7 +69,7 @@ public sealed class RentedSession
             round.Begin(terms);
             core.Carried!.Begin(terms.Settings);
             core.Sequences.NoteDraws(terms.Taken, []);
-            admission.Begin(terms, watch, core.Transaction, core.Login.UserId);
+            admission.Begin(terms, terms.Ticket, watch, core.Transaction, core.Login.UserId);
             foreach ((string name, DirectText text) in terms.Prepared)
             {
                 core.Statements.Put(name, statements.Find(text) ?? await statements.PrepareAsync(name, text).ConfigureAwait(false));
@@ -111,7 +111,7 @@ public sealed class RentedSession
         }
 
         // Another run here would draw new values and leave a gap, and one that has waited for a lock would lose its turn again.
-        return admission.Draws.Drawn.Count > 0 ? outcome with { Drawn = admission.Draws.ForReply(isRepeated: outcome.Refusal is not null) }
+        return admission.Draws.ForReply(isRepeated: outcome.Refusal is not null) is [_, ..] drawn ? outcome with { Drawn = drawn }
             : outcome.Refusal == HomeReason.Unavailable && !watch.HasWaited && terms.Ticket is { IsOvertaken: true } overtaken
                 ? outcome with { Owner = overtaken.Rows.Replicaset }
             : outcome;

@@ -16,7 +16,10 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     /// <summary>The running statement's <see cref="CountedDraws.OfEachRow"/>.</summary>
     private uint[] ofEachRow = [];
 
-    /// <summary>A value that was drawn before its call of nextval.</summary>
+    /// <summary>The value that the client's instance has drawn for a key, until it is used.</summary>
+    private DrawnValue? key;
+
+    /// <summary>A value that was drawn here before its call of nextval.</summary>
     private DrawnValue? ahead;
 
     /// <summary>How many more values the running statement may draw that cost a round trip each.</summary>
@@ -24,6 +27,9 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
 
     /// <summary>The values that the round has used here, whatever its outcome. The last ones of all sequences are in order.</summary>
     public List<DrawnValue> Drawn { get; } = [];
+
+    /// <summary>True when the round has drawn a value here. Running it again anywhere but at the home would leave a gap.</summary>
+    public bool HasOwn { get; private set; }
 
     /// <inheritdoc cref="ISequenceAccess.WantsRowCount"/>
     public bool WantsRowCount => ofEachRow.Length > 0;
@@ -34,7 +40,8 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
             ? new DrawnValue(sequence.Oid, range.Skip(range.Count - 1).Next, version, range.Version, range.Count)
             : null;
 
-    public void Begin(RoundTerms terms) => (rows, ahead, tripsLeft) = (terms.Ticket?.Rows, terms.Drawn, KeyedPlan.MostDraws);
+    /// <param name="ofKey">As <see cref="RoundTerms.Drawn"/>.</param>
+    public void Begin(IDirectRows? source, DrawnValue? ofKey) => (rows, key, tripsLeft) = (source, ofKey, KeyedPlan.MostDraws);
 
     /// <summary>Also for a statement of a function, because each of these would cost round trips at the home too.</summary>
     public void BeginStatement(CountedDraws counted)
@@ -48,21 +55,27 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
 
     public void End()
     {
-        (rows, ahead, ofEachRow) = (null, null, []);
+        (rows, key, ahead, ofEachRow, HasOwn) = (null, null, null, [], false);
         many.Clear();
         Drawn.Clear();
     }
 
     /// <summary>The value that a plan's key is going to get from its sequence; null when that is not known.</summary>
-    public long? DrawnFor(KeyedPlan keyed) => ahead is { } key && key.SequenceOid == keyed.SequenceOid ? key.Value : null;
+    public long? DrawnFor(KeyedPlan keyed) => key is { } given && given.SequenceOid == keyed.SequenceOid ? given.Value : null;
 
     /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
     public long Draw(SequenceDef sequence)
     {
-        if (ahead is { } key && key.SequenceOid == sequence.Oid)
+        if (key is { } given && given.SequenceOid == sequence.Oid)
+        {
+            key = null;
+            return Use(given, sequence).Value;
+        }
+
+        if (ahead is { } early && early.SequenceOid == sequence.Oid)
         {
             ahead = null;
-            return key.Value;
+            return early.Value;
         }
 
         bool isExpected = many.TryGetValue(sequence.Oid, out (DrawnValue Left, int Needed) own);
@@ -83,9 +96,11 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     public async ValueTask DrawAheadAsync(SequenceDef sequence) =>
         ahead = Use(await DrawNextAsync(sequence, 1).ConfigureAwait(false), sequence);
 
+    /// <summary>What takes the place of <see cref="DirectDraws.Pending"/>. After a refusal it is empty unless that has to change.</summary>
     /// <param name="isRepeated">The round was taken back, so its repetition also gets the values that it has not reached.</param>
-    public DrawnValue[] ForReply(bool isRepeated) =>
-        isRepeated ? [.. Drawn, .. many.Values.Select(own => own.Left).Where(left => left.Count > 0)] : [.. Drawn];
+    public DrawnValue[] ForReply(bool isRepeated) => !isRepeated ? [.. Drawn]
+        : !HasOwn ? []
+        : [.. key is { } unused ? [unused] : (DrawnValue[])[], .. Drawn, .. many.Values.Select(own => own.Left).Where(left => left.Count > 0)];
 
     /// <summary>Drops unused values. A statement may have waited for a lock since, and would store them after higher ones.</summary>
     /// <param name="calls">The sequence of each call.</param>
@@ -103,6 +118,7 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
         DrawnValue? value = rows is not null && (!KeyedPlan.AsksOften(sequence) || tripsLeft-- > 0)
             ? await DrawAsync(rows, sequence, most).ConfigureAwait(false)
             : null;
+        HasOwn |= value is not null;
         return value ?? throw evaluation.LeaveToHome();
     }
 

@@ -1,0 +1,50 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+using static Picodata.EndToEnd.Cluster.RawRounds;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>All clients of an instance share its stream to an owner. What one of them cannot fit into a frame must not end that stream.</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class OversizedMessageTests(DirectCluster cluster)
+{
+    [Theory]
+    [InlineData("error after rows", "22P02")]
+    [InlineData("portal names", "SELECT 1")]
+    [InlineData("savepoint names", "SELECT 1")]
+    [InlineData("application name", "SELECT 1")]
+    public async Task Another_clients_block_survives(string kind, string answer)
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT n FROM {t} WHERE id = {cluster.Keys[1]}";
+        IEnumerable<string> names = Enumerable.Range(0, 6).Select(i => new string((char)('a' + i), 900_000));
+        byte[][] rounds = kind switch
+        {
+            "error after rows" =>
+            [
+                Query($"SELECT md5(g::text), (CASE g WHEN 9000 THEN repeat('x', 5000000 + n) ELSE '1' END)::int "
+                    + $"FROM {t}, generate_series(1, 9000) g WHERE id = {cluster.Keys[1]}"),
+            ],
+            "portal names" => [Query("BEGIN"), .. names.Select(name => (byte[])[.. Open(name, read), .. Sync]), Query(read)],
+            "savepoint names" => [Query("BEGIN"), .. names.Select(name => Query($"SAVEPOINT {name}")), Query(read)],
+            _ => [Query("SELECT set_config('application_name', repeat('x', 5000000), false) = ''"), Query($"SET lock_timeout = 1000; {read}")],
+        };
+        await cluster.AtHomeAsync($"CREATE USER u_{t} WITH PASSWORD 'Passw0rd' USING md5; GRANT ALL ON {t} TO u_{t}");
+        await cluster.UntilMovedAsync(t);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
+        await client.LogInAsync($"u_{t}", "Passw0rd", limit.Token);
+        await using NpgsqlConnection bystander = await cluster.BeginAsync(t);
+
+        string last = "";
+        foreach (byte[] round in rounds)
+        {
+            last = await AskAsync(client, round, limit.Token);
+        }
+
+        Assert.Contains(answer, last, StringComparison.Ordinal);
+        Assert.Equal(2, await RunAsync(bystander, $"UPDATE {t} SET n = n + 1 WHERE id = {cluster.Keys[0]} RETURNING n"));
+        await RunAsync(bystander, "COMMIT");
+    }
+}
