@@ -246,7 +246,9 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         await _writer.FlushAsync().ConfigureAwait(false);
 
         // An instance that gets notes has tried the direct way itself.
-        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct, _writer, Address, Waker);
+        using HomeClient? own = direct is null || _notes is not null || _session.Handover is null
+            ? null
+            : new HomeClient(_session, direct, _writer, Address, Waker);
         var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
         {
             Direct = own,

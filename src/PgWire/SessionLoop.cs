@@ -73,7 +73,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);
             }
 
-            if ((MayBeDirect && Direct!.AwaitsRest(reader.Unread))
+            if ((MayBeDirect && Direct!.Client.AwaitsRest(reader.Unread))
                 || !reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
             {
                 await SharedThread.LeaveIf(wasWaiting, WaitAsync());
@@ -92,7 +92,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
 
             Messages.SessionKnows = _isBetweenRounds = false;
-            _output.HasPrompted = Direct?.LeaveRound() == true;
+            _output.HasPrompted = Direct?.Client.LeaveRound() == true;
             _isAtRest = _isAtRest && Direct is not null && await Direct.PrepareForAsync(type, body).ConfigureAwait(false);
             wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
@@ -137,7 +137,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private ValueTask FillAsync()
     {
         writer.Trim();
-        return Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
+        return Direct is { Client.InBlock: true } ? WaitInBlockAsync(Direct)
             : session.NotificationsArrive is null && RestingNotes is null ? connection.FillAsync()
             : ListenAsync();
     }
@@ -150,7 +150,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             await _output.FlushAsync(default).ConfigureAwait(false);
         }
 
-        bool clock = Direct is not ({ InBlock: true } or { IsPrompted: true })
+        bool clock = Direct is not ({ Client.InBlock: true } or { Client.IsPrompted: true })
             && connection.StartIdleClock(session, RestingNotes is { HasProfile: true });
         await FillAsync().ConfigureAwait(false);
         if (clock)
@@ -170,7 +170,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             do
             {
                 await wait.NextAsync().ConfigureAwait(false);
-                if (wait.TakeWake() && direct.IsDue && !direct.TryExpireCopy())
+                if (wait.TakeWake() && direct.Client.IsDue && !direct.Client.TryExpireCopy())
                 {
                     await direct.TellAsync(HomeReason.Idle).ConfigureAwait(false);
                     (_isAtRest, clock) = (false, connection.StartIdleClock(session));
@@ -246,7 +246,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private ValueTask ReadyAsync()
     {
         _skipping = false;
-        writer.ReadyForQuery(Direct is { InBlock: true } ? Direct.Status : session.Status);
+        writer.ReadyForQuery(Direct is { Client.InBlock: true } ? Direct.Client.Status : session.Status);
         BeginRest();
         return _output.FlushAsync(default);
     }
@@ -294,7 +294,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             return false;
         }
 
-        if (Direct.IsStreaming)
+        if (Direct.Client.IsStreaming)
         {
             // The end of the connection may have cancelled the query. It has committed nothing.
             connection.ThrowIfEnding();
@@ -311,7 +311,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         writer.Bytes(rest.Span);
         await (round.IsOpen ? _output.FlushAsync(default) : ReadyAsync()).ConfigureAwait(false);
-        Direct.NoteSent();
+        Direct.Client.NoteSent();
         connection.ThrowIfEnding();
         return true;
     }
@@ -322,7 +322,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         {
             case (byte)'H':
                 new MessageParser(body.Span).End();
-                return _isAtRest && Direct is { IsSpread: true } && session.DirectProfile is not null
+                return _isAtRest && Direct is { IsSpread: true } && session.Handover!.Profile is not null
                     ? EndDescriptionAsync()
                     : _output.FlushAsync(default);
             case (byte)'f' when session is TracedSession traced:
@@ -349,8 +349,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private async ValueTask ReportAsync(Exception error, byte type)
     {
         // An error of Parse or Describe fails a direct block too.
-        Messages.SessionKnows &= Direct is not { InBlock: true };
-        await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
+        Messages.SessionKnows &= Direct is not { Client.InBlock: true };
+        await (Direct is { Client.InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
         connection.ThrowIfEnding();
         _output.EndCopyIn();
         Messages.Report(Told(error));

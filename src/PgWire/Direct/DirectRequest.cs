@@ -7,19 +7,11 @@ namespace Picodata.PgWire;
 /// All that another instance needs to run one round of a client, and to answer it (docs/internals/direct.md).
 /// The client's instance completes it while it finds the route. Nobody changes it once it has been sent.
 /// </summary>
-/// <param name="Profile">Of the client's session (<see cref="ISqlSession.DirectProfile"/>).</param>
+/// <param name="Profile">Of the client's session (<see cref="DirectHandover.Profile"/>).</param>
 /// <param name="Messages">As the client has sent them. Empty with an <see cref="Action"/>.</param>
 /// <param name="Block">The client's open block; null for none. With a commit it has only the parts that have written.</param>
-public sealed record DirectRequest(SessionProfile Profile, ReadOnlyMemory<byte> Messages, BlockState? Block)
+public sealed record DirectRequest(SessionProfile Profile, ReadOnlyMemory<byte> Messages, BlockState? Block) : RoundTerms
 {
-    /// <inheritdoc cref="RoundTerms.LockTicket"/>
-    public long LockTicket { get; init; }
-
-    public RoundClient Client { get; init; }
-
-    /// <inheritdoc cref="DirectRound.Prepared"/>
-    public (string Name, DirectText Text)[] Prepared { get; init; } = [];
-
     /// <summary>The name of the statement that it prepares for later rounds; null for none. The reply gives its types.</summary>
     public string? Describes { get; init; }
 
@@ -35,32 +27,16 @@ public sealed record DirectRequest(SessionProfile Profile, ReadOnlyMemory<byte> 
     /// </summary>
     public (uint[] Spaces, int? Bucket) Expected { get; set; } = ([], null);
 
-    /// <inheritdoc cref="DirectStatement.Drawn"/>
-    public DrawnValue? Drawn { get; set; }
-
-    /// <summary>It may commit writes. Otherwise the home repeats it after a lost answer.</summary>
-    public bool MayCommit { get; set; }
-
     /// <summary>The client's instance has a place for a large answer (<see cref="LargeRoom"/>).</summary>
     public bool MayBeLarge { get; set; }
 
-    /// <inheritdoc cref="RoundTerms.MayStream"/>
-    public bool MayStream => Receiver is not null && !NeedsNoRows;
+    public override bool MayStream => Receiver is not null && !NeedsNoRows;
 
     /// <summary>Gets the streamed rows. Null when its answer has to be held back.</summary>
     public IAnswerReceiver? Receiver { get; set; }
 
     /// <summary>A replica may run it.</summary>
     public bool MayBeStale { get; init; }
-
-    /// <inheritdoc cref="RoundTerms.MayTravel"/>
-    public bool MayTravel { get; set; }
-
-    /// <inheritdoc cref="RoundTerms.Settings"/>
-    public byte[]? Settings { get; set; }
-
-    /// <inheritdoc cref="RoundTerms.Taken"/>
-    public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
 
     /// <summary>What is to be done to the block's part in place of messages. A success has an empty answer.</summary>
     public PartAction Action { get; init; }

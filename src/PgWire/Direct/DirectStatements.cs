@@ -134,7 +134,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                 }
 
                 round = RentedRound.Of(session);
-                return round.ReplyTo(await round.RunAsync(request, ticket, places.Courier, lost).ConfigureAwait(false));
+                return round.ReplyTo(await round.RunAsync(request, new(ticket, places.Courier, lost)).ConfigureAwait(false));
             }
             finally
             {

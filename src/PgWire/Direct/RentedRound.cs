@@ -31,23 +31,11 @@ internal sealed class RentedRound : IDisposable
     public static RentedRound Of(RentedSession session) => (RentedRound)(session.Protocol ??= new RentedRound(session));
 
     /// <summary>Call <see cref="End"/> afterwards, whatever the outcome is.</summary>
-    /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
-    public ValueTask<RoundOutcome> RunAsync(
-        DirectRequest request, IDirectTicket? ticket, INotificationCourier? courier, CancellationToken lost)
+    public ValueTask<RoundOutcome> RunAsync(DirectRequest request, RoundMeans means)
     {
-        var terms = new RoundTerms(ticket, request.Prepared, request.MayCommit, request.Drawn, lost)
-        {
-            LockTicket = request.LockTicket,
-            Client = request.Client,
-            Courier = courier,
-            MayTravel = request.MayTravel,
-            MayStream = request.MayStream,
-            Settings = request.Settings,
-            Taken = request.Taken,
-        };
         (running, described, hasError, messages.SessionKnows) = (request, (0, []), false, false);
         output.Begin(request);
-        return session.RunAsync(terms, runMessages);
+        return session.RunAsync(request, means, runMessages);
     }
 
     public DirectReply ReplyTo(RoundOutcome outcome) => new(outcome.Refusal is null ? writer.Written.ToArray() : null)
@@ -143,7 +131,7 @@ internal sealed class RentedRound : IDisposable
     /// <summary>Refuses the round if its text might mean something else when another session prepares it.</summary>
     private (ulong Shape, byte[] Messages) Describe(string name)
     {
-        DirectText text = session.Sql.TextOf(name)?.Direct ?? throw session.Refuse(HomeReason.Command);
+        DirectText text = session.Sql.Handover!.TextOf(name)?.Direct ?? throw session.Refuse(HomeReason.Command);
         IPreparedStatement statement = session.Sql.GetStatement(name);
         using var types = new FrameWriter();
         types.ParameterDescription(statement.ParameterTypes);

@@ -3,9 +3,9 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>What a direct statement needs to know about its client's session.</summary>
-/// <param name="Profile">The session's <see cref="ISqlSession.DirectProfile"/>.</param>
+/// <param name="Profile">The session's <see cref="DirectHandover.Profile"/>.</param>
 /// <param name="HasBlocks">False when its blocks must begin at the home.</param>
-/// <param name="Key">The session's <see cref="ISqlSession.DirectKey"/>.</param>
+/// <param name="Key">The session's <see cref="DirectHandover.Key"/>.</param>
 /// <param name="ProcessId">The one that the client was told.</param>
 internal readonly record struct RestingSession(SessionProfile Profile, bool HasBlocks, long Key, int ProcessId)
 {

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql;
 
 namespace Picodata.PgWire;
@@ -49,6 +50,8 @@ internal sealed record Resumption(byte[] CancelKey, SessionState State, Dictiona
         return writer.Written.ToArray();
     }
 
-    /// <inheritdoc cref="ISqlSession.Resume"/>
-    public void ApplyTo(ISqlSession session) => session.Resume(State, Taken, Statements.Select(pair => (pair.Key, pair.Value.Text)));
+    /// <inheritdoc cref="DirectHandover.Resume"/>
+    public void ApplyTo(ISqlSession session) =>
+        (session.Handover ?? throw new DbException(SqlStates.FeatureNotSupported, "this session cannot take the place of another"))
+            .Resume(State, Taken, Statements.Select(pair => (pair.Key, pair.Value.Text)));
 }

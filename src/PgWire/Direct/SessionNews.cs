@@ -5,7 +5,7 @@ namespace Picodata.PgWire;
 /// <summary>What a session must learn of its client's direct statements before it runs the next one itself.</summary>
 /// <param name="Taken">As <see cref="DirectDraws.Taken"/>.</param>
 /// <param name="Pending">As <see cref="DirectDraws.Pending"/>.</param>
-/// <param name="Attempt">As for <see cref="ISqlSession.NoteAttempt"/>.</param>
+/// <param name="Attempt">As for <see cref="DirectHandover.NoteAttempt"/>.</param>
 /// <param name="Block">Null unless a block is handed over.</param>
 internal sealed record SessionNews(
     IReadOnlyList<(uint SequenceOid, long Value)> Taken, IReadOnlyList<DrawnValue> Pending, TimeSpan Attempt, BlockState? Block)
@@ -21,9 +21,10 @@ internal sealed record SessionNews(
 
     public async ValueTask TellAsync(ISqlSession session)
     {
+        DirectHandover handover = session.Handover!;
         if (Change is not null)
         {
-            session.NoteChange(Change.Settings, Change.Discards);
+            handover.NoteChange(Change.Settings, Change.Discards);
         }
 
         foreach ((string name, UntoldStatement statement) in Statements)
@@ -31,8 +32,8 @@ internal sealed record SessionNews(
             await statement.TellAsync(session, name).ConfigureAwait(false);
         }
 
-        session.NoteAttempt(Attempt, LastText);
-        await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
+        handover.NoteAttempt(Attempt, LastText);
+        await (Block is null ? default : handover.TakeOverAsync(Block)).ConfigureAwait(false);
 
         // An unnamed statement without a description may have got its types under other settings. A failed block could not prepare it.
         if (Block is { ChangesAnalysis: true } && session.Status == TransactionStatus.InTransaction
@@ -41,6 +42,6 @@ internal sealed record SessionNews(
             await unnamed.TellAsync(session, "").ConfigureAwait(false);
         }
 
-        session.NoteDraws(Taken, Pending);
+        handover.NoteDraws(Taken, Pending);
     }
 }

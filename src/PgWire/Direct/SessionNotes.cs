@@ -45,9 +45,9 @@ internal sealed class SessionNotes
     public SessionNotes(ISqlSession session, byte[] cancelKey)
     {
         (this.session, this.cancelKey) = (session, cancelKey);
-        session.DirectKey = key;
-        session.WatchStatements(NoteChange);
-        session.WatchCancels(_ => cancelled.TrySetResult());
+        session.Handover?.Key = key;
+        session.Handover?.WatchStatements(NoteChange);
+        session.Handover?.WatchCancels(_ => cancelled.TrySetResult());
     }
 
     /// <summary>Completes when <see cref="WriteCancel"/> has something to write.</summary>
@@ -59,7 +59,7 @@ internal sealed class SessionNotes
     /// <summary>True when the last note has allowed direct rounds.</summary>
     public bool HasProfile => toldProfile is not null;
 
-    /// <summary>Returns a value for <see cref="ISqlSession.DirectKey"/>.</summary>
+    /// <summary>Returns a value for <see cref="DirectHandover.Key"/>.</summary>
     public static long NewKey() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
     /// <summary>Takes a note's body into what the other instance knows.</summary>
@@ -150,7 +150,7 @@ internal sealed class SessionNotes
     /// <param name="read">Bytes of the client behind its start-up packet; they end between two messages.</param>
     public void Write(FrameWriter writer, long read)
     {
-        SessionProfile? profile = session.DirectProfile;
+        SessionProfile? profile = session.Handover?.Profile;
         writer.Begin(Type);
         writer.Int64(read);
         writer.Int64(key);
@@ -161,7 +161,7 @@ internal sealed class SessionNotes
         writer.Int16(0);
         WriteStatements(writer, profile);
 
-        SessionState? state = session.StateWith(told.Count);
+        SessionState? state = session.Handover?.StateWith(told.Count);
         SessionState now = state ?? toldState;
         writer.Byte((byte)(state is null ? 0 : 1));
         WriteBytes(writer, cancelKey, toldCancelKey);
@@ -194,7 +194,7 @@ internal sealed class SessionNotes
                 bool wasTold = told.Remove(name, out int length);
                 toldCharacters -= length;
                 StatementText? text = told.Count < MostStatements && toldCharacters + name.Length < MostCharacters
-                    ? session.TextOf(name)
+                    ? session.Handover!.TextOf(name)
                     : null;
                 if (text is not null)
                 {

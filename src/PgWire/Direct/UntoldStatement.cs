@@ -19,7 +19,7 @@ internal readonly record struct UntoldStatement(DirectText? Text, byte[] Descrip
         }
 
         await PoolThread.Reach;
-        session.ReplaceStatement(name, Text, Description.Length == 0 ? null : ReadDescription());
+        session.Handover!.ReplaceStatement(name, Text, Description.Length == 0 ? null : ReadDescription());
     }
 
     /// <summary>Reads the ParameterDescription, and the RowDescription or NoData after it.</summary>

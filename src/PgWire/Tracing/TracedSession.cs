@@ -35,11 +35,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
 
     public Task? NotificationsArrive => session.NotificationsArrive;
 
-    public SessionProfile? DirectProfile => session.DirectProfile;
-
-    public bool HasPortals => session.HasPortals;
-
-    public long DirectKey { get => session.DirectKey; set => session.DirectKey = value; }
+    public DirectHandover? Handover => session.Handover;
 
     /// <summary>For the direct statements of a client that is connected to this instance.</summary>
     public DirectSpans NewDirectSpans() => new(choice, options.Database);
@@ -72,7 +68,7 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
         IPortal portal = await session.BindAsync(portalName, statementName, parameters, resultFormats, cancel).ConfigureAwait(false);
         bound = (portal, texts.TryGetValue(session.GetStatement(statementName), out string? sql)
             ? sql
-            : session.TextOf(statementName)?.Text.Sql ?? "");
+            : session.Handover?.TextOf(statementName)?.Text.Sql ?? "");
         return portal;
     }
 
@@ -109,29 +105,6 @@ internal sealed class TracedSession(ISqlSession session, SessionOptions options,
     public IEnumerable<Notification> TakeNotifications() => session.TakeNotifications();
 
     public void SetTerminator(Action<DbException> terminate) => session.SetTerminator(terminate);
-
-    public StatementText? TextOf(string statementName) => session.TextOf(statementName);
-
-    public SessionState? StateWith(int knownStatements) => session.StateWith(knownStatements);
-
-    public void Resume(
-        SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared) =>
-        session.Resume(state, taken, prepared);
-
-    public ValueTask TakeOverAsync(BlockState block) => session.TakeOverAsync(block);
-
-    public void ReplaceStatement(string name, DirectText text, ToldTypes? told) => session.ReplaceStatement(name, text, told);
-
-    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
-        session.NoteDraws(taken, pending);
-
-    public void NoteChange(byte[] newSettings, Discards discards) => session.NoteChange(newSettings, discards);
-
-    public void NoteAttempt(TimeSpan length, string lastText) => session.NoteAttempt(length, lastText);
-
-    public void WatchCancels(Action<bool> missed) => session.WatchCancels(missed);
-
-    public void WatchStatements(Action<string, bool> changed) => session.WatchStatements(changed);
 
     public ValueTask DisposeAsync()
     {

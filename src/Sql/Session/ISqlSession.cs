@@ -150,72 +150,8 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     IEnumerable<Notification> TakeNotifications() => [];
 
-    /// <summary>
-    /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>); null when its statements cannot be direct ones.
-    /// Null in a transaction, too. The same object as long as nothing changes.
-    /// </summary>
-    SessionProfile? DirectProfile => null;
-
-    /// <summary>True when it has a cursor or portal, whose name a direct round might use.</summary>
-    bool HasPortals => false;
-
-    /// <summary>A random number that names the session between instances. No client knows it. The connection sets it.</summary>
-    long DirectKey
-    {
-        get => 0;
-        set { }
-    }
-
-    /// <summary>Null when there is no such prepared statement, or another session could not make the same of its text.</summary>
-    StatementText? TextOf(string statementName) => null;
-
-    /// <summary>Null when no other session could take its place: in a transaction, and with anything that only this one can hold.</summary>
-    /// <param name="knownStatements">The caller has the texts of so many of its prepared statements.</param>
-    SessionState? StateWith(int knownStatements) => null;
-
-    /// <summary>As its first call: takes the place of a session that has ended. Throws <see cref="DbException"/> when it cannot be the same.</summary>
-    /// <param name="taken">The last value that direct statements have taken of each sequence since, in the order of their use.</param>
-    void Resume(SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared) =>
-        throw new DbException(SqlStates.FeatureNotSupported, "this session cannot take the place of another");
-
-    /// <summary>
-    /// Opens the block that another instance has begun for the session. When what it has written is lost, the block is a failed one, and its next statement says why.
-    /// Only where there is a <see cref="DirectProfile"/>.
-    /// </summary>
-    ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
-
-    /// <summary>
-    /// Prepares a statement that the client has parsed at another instance. After a failure, Bind and Describe try again.
-    /// </summary>
-    /// <param name="told">The types that the statement keeps; null when they are not fixed.</param>
-    void ReplaceStatement(string name, DirectText text, ToldTypes? told) => CloseStatement(name);
-
-    /// <summary>Tells the session of a <see cref="SessionChange"/>. Only where <see cref="StateWith"/> has given a state.</summary>
-    void NoteChange(byte[] newSettings, Discards discards) =>
-        throw new DbException(SqlStates.ProtocolViolation, "no other instance can change this session");
-
-    /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
-    /// <param name="pending">The values for its next statement.</param>
-    void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending)
-    {
-    }
-
-    /// <summary>Reports each cancel that finds the session idle, because its client's statement may be running elsewhere.</summary>
-    /// <param name="missed">Called on any thread, with true after <see cref="Abandon"/>. It must not wait.</param>
-    void WatchCancels(Action<bool> missed)
-    {
-    }
-
-    /// <summary>Its next statement has just run for so long as a direct one, in vain. A cancel from that time applies to it.</summary>
-    /// <param name="lastText">Its client's last direct statement; empty when that does not matter.</param>
-    void NoteAttempt(TimeSpan length, string lastText)
-    {
-    }
-
-    /// <summary>From here on the action gets the name of each prepared statement that comes (true) or goes (false).</summary>
-    void WatchStatements(Action<string, bool> changed)
-    {
-    }
+    /// <summary>Lets other instances act for the session. Null when its statements can never be direct ones.</summary>
+    DirectHandover? Handover => null;
 
     /// <summary>
     /// Gives the session the means to end its own connection from outside of a call (pg_terminate_backend, DROP USER): the

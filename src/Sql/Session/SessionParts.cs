@@ -83,9 +83,7 @@ internal sealed class SessionParts
 
     private NamedLocks NamedLocks { get; } = new();
 
-    public DirectHandover NewHandover() =>
-        new(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Sequences, core.Work, core.Notices,
-            Portals, core.Statements, Prepared);
+    public DirectHandover NewHandover() => new(core, this);
 
     public BlockPortals NewBlockPortals() => new(Portals, core.Transaction, core.Evaluation);
 

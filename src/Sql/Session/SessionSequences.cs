@@ -48,7 +48,7 @@ internal sealed class SessionSequences(
         NoteDraws(taken, []);
     }
 
-    /// <inheritdoc cref="ISqlSession.NoteDraws"/>
+    /// <inheritdoc cref="DirectHandover.NoteDraws"/>
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending)
     {
         handed = (pending.Count == 0 ? null : [.. pending], transaction.FirstStamp);

@@ -80,7 +80,7 @@ internal sealed class SessionWork(
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
     public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
-    /// <inheritdoc cref="ISqlSession.WatchCancels"/>
+    /// <inheritdoc cref="DirectHandover.WatchCancels"/>
     public void WatchCancels(Action<bool> missed) => missedCancel.Watcher = missed;
 
     /// <param name="call">The <see cref="QueryStart"/> of the call whose time limit has run out; null for whichever is running.</param>

@@ -12,7 +12,7 @@ public sealed partial class SqlSession
     {
         if (prepared.TryFind(name)?.Retry is var (text, types))
         {
-            ReplaceStatement(name, text, types);
+            Handover.ReplaceStatement(name, text, types);
         }
 
         return prepared.WithCurrentTypes(prepared.Find(name));

@@ -21,6 +21,7 @@ namespace Picodata.Sql;
 public sealed partial class SqlSession : ISqlSession
 {
     private readonly SessionParts parts;
+    private DirectHandover? handover;
     private readonly SessionSettings settings;
     private readonly SessionTransaction transaction;
     private readonly SessionWork work;
@@ -67,6 +68,12 @@ public sealed partial class SqlSession : ISqlSession
     internal SessionLogin Login => login;
 
     internal SessionActivity Activity => parts.Activity;
+
+    /// <inheritdoc/>
+    public DirectHandover Handover => handover ??= parts.NewHandover();
+
+    /// <summary>Its <see cref="DirectHandover.Key"/>, or 0. Any thread may ask.</summary>
+    internal long DirectKey => handover?.Key ?? 0;
 
     /// <inheritdoc/>
     public void Enter() => work.Enter();

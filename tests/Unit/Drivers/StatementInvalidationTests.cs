@@ -59,8 +59,8 @@ public sealed class StatementInvalidationTests
         await first.ParseAsync("s", Read, [], CancellationToken.None);
         await bench.RunAsync(change);
 
-        second.Resume(first.StateWith(1)!.Value, [], [("s", first.TextOf("s")!.Text)]);
-        third.Resume(second.StateWith(1)!.Value, [], [("s", second.TextOf("s")!.Text)]);
+        second.Handover!.Resume(first.Handover!.StateWith(1)!.Value, [], [("s", first.Handover!.TextOf("s")!.Text)]);
+        third.Handover!.Resume(second.Handover!.StateWith(1)!.Value, [], [("s", second.Handover!.TextOf("s")!.Text)]);
 
         Exception? error = await Record.ExceptionAsync(() => third.BindAsync("", "s", [Datum.Int(1)], [], CancellationToken.None).AsTask());
         Assert.Equal(expected, ((DbException?)error)?.SqlState);

@@ -39,7 +39,7 @@ internal static class DirectRequests
             MayBeStale = reader.ReadBoolean(),
             MayTravel = reader.ReadBoolean(),
             Settings = reader.ReadBinary() is { IsEmpty: false } settings ? settings.ToArray() : null,
-            Taken = DirectValues.ReadList(ref reader, static (ref from) => (from.ReadUInt32(), from.ReadInt64())),
+            Taken = DirectValues.ReadTaken(ref reader),
             Action = (PartAction)reader.ReadInt64(),
             KeptStatements = (int)reader.ReadInt64(),
             TraceParent = ActivityContext.TryParse(reader.ReadString(), null, isRemote: true, out ActivityContext span) ? span : null,
@@ -72,11 +72,7 @@ internal static class DirectRequests
         writer.WriteBoolean(request.MayBeStale);
         writer.WriteBoolean(request.MayTravel);
         writer.WriteBinary(request.Settings);
-        writer.WriteList(request.Taken, static (to, taken) =>
-        {
-            to.WriteUInt64(taken.SequenceOid);
-            to.WriteInt64(taken.Value);
-        });
+        writer.WriteTaken(request.Taken);
         writer.WriteInt64((long)request.Action);
         writer.WriteInt64(request.KeptStatements);
         writer.WriteString(Traces.Current?.Id ?? "");

@@ -9,7 +9,7 @@ internal sealed class BlockTakeover(
     /// <summary>The first error that has cost the block some of its work.</summary>
     private DbException? loss;
 
-    /// <inheritdoc cref="ISqlSession.TakeOverAsync"/>
+    /// <inheritdoc cref="DirectHandover.TakeOverAsync"/>
     public async ValueTask RunAsync(BlockState block)
     {
         work.Begin(block.LastText, precedesStatement: true);

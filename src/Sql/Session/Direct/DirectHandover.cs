@@ -11,12 +11,9 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Exchanges the state of a client's session with other instances (docs/internals/direct.md). It describes the session for those that
-/// run its direct statements, and resumes the session on the home's next primary. <see cref="ISqlSession"/> documents the members.
+/// run its direct statements, learns what these have done, and resumes the session on the home's next primary.
 /// </summary>
-internal sealed class DirectHandover(
-    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
-    SessionSequences sequences, SessionWork work, PendingNotices notices, Portals portals, KeptStatements statements,
-    PreparedStatements preparer)
+public sealed class DirectHandover
 {
     /// <summary>Bytes. Each direct statement carries the profile.</summary>
     private const int LongestProfile = 4096;
@@ -24,56 +21,86 @@ internal sealed class DirectHandover(
     /// <summary>Bytes of <see cref="SessionState.Settings"/>. Only a long <c>application_name</c> gives more than a few thousand.</summary>
     private const int LongestSettings = 64 * 1024;
 
+    private readonly SessionCore core;
+    private readonly SessionParts parts;
     private (int OfSettings, SessionProfile? Made) profile = (-1, null);
     private (int OfSettings, byte[] Bytes) settingsState = (-1, []);
 
-    public SessionProfile? DirectProfile
+    internal DirectHandover(SessionCore core, SessionParts parts) => (this.core, this.parts) = (core, parts);
+
+    /// <summary>A random number that names the session between instances. No client knows it. The connection sets it.</summary>
+    public long Key { get; set; }
+
+    /// <summary>True when the session has a cursor or portal, whose name a direct round might use.</summary>
+    public bool HasPortals => parts.Portals.Count > 0;
+
+    /// <summary>
+    /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>). Null in a transaction, and when its
+    /// statements cannot be direct ones. It is the same object as long as nothing changes.
+    /// </summary>
+    public SessionProfile? Profile
     {
         get
         {
-            if (transaction.HasBegun || evaluation.IsSeeded)
+            if (core.Transaction.HasBegun || core.Evaluation.IsSeeded)
             {
                 return null;
             }
 
-            if (profile.OfSettings != settings.Version)
+            if (profile.OfSettings != core.Settings.Version)
             {
                 SessionProfile? now = MakeProfile();
-                profile = (settings.Version, Equals(now, profile.Made) ? profile.Made : now);
+                profile = (core.Settings.Version, Equals(now, profile.Made) ? profile.Made : now);
             }
 
             // A temporary table may have the name of another table.
-            return transaction.Catalog.Catalog.Path.Temporary is null ? profile.Made : null;
+            return core.Transaction.Catalog.Catalog.Path.Temporary is null ? profile.Made : null;
         }
     }
 
-    private (uint User, uint Database) Login => (login.UserId, login.DatabaseOid);
+    private (uint User, uint Database) Login => (core.Login.UserId, core.Login.DatabaseOid);
 
+    /// <summary>
+    /// Opens the block that another instance has begun for the session, which must have a <see cref="Profile"/>. If its writes are lost,
+    /// the block is a failed one, and its next statement says why.
+    /// </summary>
+    public ValueTask TakeOverAsync(BlockState block) => parts.NewTakeover().RunAsync(block);
+
+    /// <summary>Reports each cancel that finds the session idle, because its client's statement may be running elsewhere.</summary>
+    /// <param name="missed">Called on any thread, with true after <see cref="ISqlSession.Abandon"/>. It must not wait.</param>
+    public void WatchCancels(Action<bool> missed) => core.Work.WatchCancels(missed);
+
+    /// <summary>The next statement has just run for so long as a direct one, in vain. A cancel from that time applies to it.</summary>
+    /// <param name="lastText">The client's last direct statement; empty when that does not matter.</param>
+    public void NoteAttempt(TimeSpan length, string lastText) => core.Work.NoteAttempt(length, lastText);
+
+    /// <summary>Tells the session of a <see cref="SessionChange"/>. Only where <see cref="StateWith"/> has given a state.</summary>
     public void NoteChange(byte[] newSettings, Discards discards)
     {
-        StoredSettings.Read(newSettings, settings, Login);
+        StoredSettings.Read(newSettings, core.Settings, Login);
         if (discards.HasFlag(Discards.Sequences))
         {
-            sequences.Forget();
+            core.Sequences.Forget();
         }
 
         if (discards.HasFlag(Discards.Statements))
         {
-            statements.Clear();
+            core.Statements.Clear();
         }
     }
 
+    /// <summary>Null when there is no such prepared statement, or another session could not make the same of its text.</summary>
     public StatementText? TextOf(string statementName)
     {
         // In another time zone its literals would be other values.
-        if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest, IsFromSql: false } prepared
-            || prepared.Planned.Plan?.Settings.Literals.AreThoseOf(settings.Types) == false)
+        if (core.Statements.Find(statementName) is not { Text.Length: <= DirectText.Longest, IsFromSql: false } prepared
+            || prepared.Planned.Plan?.Settings.Literals.AreThoseOf(core.Settings.Types) == false)
         {
             return null;
         }
 
         PlannedStatement planned = prepared.Planned.Arguments ?? prepared.Planned;
-        bool isReadAlike = prepared.ReadUnder?.AreThoseOf(settings.Types) == true;
+        bool isReadAlike = prepared.ReadUnder?.AreThoseOf(core.Settings.Types) == true;
         bool isDirect = StatementKinds.IsData(planned.Statement)
             ? planned.Plan is { IsOfMoment: false } && isReadAlike
             : prepared.Failure is null && (prepared.Block is null || isReadAlike);
@@ -87,43 +114,52 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
+    /// <summary>Prepares a statement that the client has parsed at another instance. After a failure, Bind and Describe try again.</summary>
+    /// <param name="told">The types that the statement keeps; null when they are not fixed.</param>
     public void ReplaceStatement(string name, DirectText text, ToldTypes? told)
     {
         PrepareQuietly(name, text, told);
-        if (work.PassCancelOn())
+        if (core.Work.PassCancelOn())
         {
             PrepareQuietly(name, text, told);
         }
     }
 
+    /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
+    /// <param name="pending">The values for its next statement.</param>
     public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
-        sequences.NoteDraws(taken, pending);
+        core.Sequences.NoteDraws(taken, pending);
 
-    public void WatchStatements(Action<string, bool> changed) => statements.Changed = changed;
+    /// <summary>From here on the action gets the name of each prepared statement that comes (true) or goes (false).</summary>
+    public void WatchStatements(Action<string, bool> changed) => core.Statements.Changed = changed;
 
+    /// <summary>Null when no other session could take its place: in a transaction, and with anything that only this one can hold.</summary>
+    /// <param name="knownStatements">The caller has the texts of so many of its prepared statements.</param>
     public SessionState? StateWith(int knownStatements)
     {
-        if (DirectProfile is null || knownStatements != statements.Count || portals.Count > 0 || transaction.Channels.Arrival is not null
-            || engine.AdvisoryLocks.AreHeldBy(login.ProcessId))
+        if (Profile is null || knownStatements != core.Statements.Count || HasPortals
+            || core.Transaction.Channels.Arrival is not null || core.Engine.AdvisoryLocks.AreHeldBy(core.Login.ProcessId))
         {
             return null;
         }
 
-        if (settingsState.OfSettings != settings.Version)
+        if (settingsState.OfSettings != core.Settings.Version)
         {
-            byte[] now = StoredSettings.Write(settings, Login);
-            settingsState = (settings.Version, now.AsSpan().SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now);
+            byte[] now = StoredSettings.Write(core.Settings, Login);
+            settingsState = (core.Settings.Version, now.AsSpan().SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now);
         }
 
-        return settingsState.Bytes.Length > LongestSettings ? null : new SessionState(settingsState.Bytes, sequences.Drawn);
+        return settingsState.Bytes.Length > LongestSettings ? null : new SessionState(settingsState.Bytes, core.Sequences.Drawn);
     }
 
+    /// <summary>Takes the place of a session that has ended, as the first call. Throws when it cannot be the same.</summary>
+    /// <param name="taken">The last value that direct statements have taken of each sequence since, in the order of their use.</param>
     public void Resume(
         SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared)
     {
-        StoredSettings.Read(state.Settings, settings, Login);
-        sequences.Resume(state.Drawn, taken);
-        work.Begin(null);
+        StoredSettings.Read(state.Settings, core.Settings, Login);
+        core.Sequences.Resume(state.Drawn, taken);
+        core.Work.Begin(null);
         try
         {
             foreach ((string name, DirectText text) in prepared)
@@ -133,21 +169,21 @@ internal sealed class DirectHandover(
         }
         finally
         {
-            notices.Clear();
-            work.End();
+            core.Notices.Clear();
+            core.Work.End();
         }
     }
 
     private SessionProfile? MakeProfile()
     {
-        if (!settings.GetBool("direct_statements") || transaction.Isolation == IsolationLevel.Serializable)
+        if (!core.Settings.GetBool("direct_statements") || core.Transaction.Isolation == IsolationLevel.Serializable)
         {
             return null;
         }
 
-        IEnumerable<(string Name, string Value)> travelling = settings.Stored()
+        IEnumerable<(string Name, string Value)> travelling = core.Settings.Stored()
             .Where(setting => SettingDef.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
-        var made = SessionProfile.Of(login.UserId, login.DatabaseOid, login.Options.Database, travelling);
+        var made = SessionProfile.Of(core.Login.UserId, core.Login.DatabaseOid, core.Login.Options.Database, travelling);
         return made.Bytes.Length <= LongestProfile ? made : null;
     }
 
@@ -162,27 +198,27 @@ internal sealed class DirectHandover(
     /// <summary>Throws nothing, because the client expects no answer.</summary>
     private void PrepareQuietly(string name, DirectText text, ToldTypes? told)
     {
-        work.Begin(null, precedesStatement: true);
+        core.Work.Begin(null, precedesStatement: true);
         try
         {
-            preparer.PrepareAsTold(name, text, told);
+            parts.Prepared.PrepareAsTold(name, text, told);
         }
         catch (Exception error)
         {
-            DbException failure = work.Told(error, text.Sql) as DbException ?? Unexpected(error);
+            DbException failure = core.Work.Told(error, text.Sql) as DbException ?? Unexpected(error);
             TryKeep(Failed(name, text, failure, (text, told)));
         }
         finally
         {
-            work.IsParsing = false;
-            notices.Clear();
-            work.End();
+            core.Work.IsParsing = false;
+            core.Notices.Clear();
+            core.Work.End();
         }
     }
 
     private DbException Unexpected(Exception error)
     {
-        engine.Log.LogError(error, "internal error in session {ProcessId}", login.ProcessId);
+        core.Engine.Log.LogError(error, "internal error in session {ProcessId}", core.Login.ProcessId);
         return new DbException(SqlStates.InternalError, "internal error", hint: "see the server log for details");
     }
 
@@ -190,7 +226,7 @@ internal sealed class DirectHandover(
     {
         try
         {
-            statements.Put(failed);
+            core.Statements.Put(failed);
         }
         catch (DbException)
         {
@@ -202,7 +238,7 @@ internal sealed class DirectHandover(
     {
         try
         {
-            PreparedStatement again = preparer.Prepare(name, text);
+            PreparedStatement again = parts.Prepared.Prepare(name, text);
             again.Definitions = text.Definitions;
             if (DirectText.ShapeOf(again, again.Definitions) != text.Shape)
             {
@@ -211,12 +247,12 @@ internal sealed class DirectHandover(
         }
         catch (DbException) when (text.Definitions != 0)
         {
-            statements.Put(Failed(name, text, PreparedStatements.Invalidated(name)));
+            core.Statements.Put(Failed(name, text, PreparedStatements.Invalidated(name)));
         }
         catch (DbException) when (name.Length == 0)
         {
             // The unnamed statement would have failed at its next use, and usually has none.
-            statements.Remove(name);
+            core.Statements.Remove(name);
         }
     }
 }

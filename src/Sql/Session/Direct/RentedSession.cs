@@ -57,7 +57,7 @@ public sealed class RentedSession
     /// A <see cref="DbException"/> is the end of a commit, which the client has to be told.
     /// </summary>
     /// <param name="messages">Gives the round's messages to <see cref="Sql"/>.</param>
-    public async ValueTask<RoundOutcome> RunAsync(RoundTerms terms, Func<ValueTask> messages)
+    public async ValueTask<RoundOutcome> RunAsync(RoundTerms terms, RoundMeans means, Func<ValueTask> messages)
     {
         RoundWatch watch = core.Work.Watch!;
         var outcome = new RoundOutcome(HomeReason.Error);
@@ -66,10 +66,10 @@ public sealed class RentedSession
         Sql.Enter();
         try
         {
-            round.Begin(terms);
+            round.Begin(terms, means);
             core.Carried!.Begin(terms.Settings);
             core.Sequences.NoteDraws(terms.Taken, []);
-            admission.Begin(terms, terms.Ticket, watch, core.Transaction, core.Login.UserId);
+            admission.Begin(terms, means.Ticket, watch, core.Transaction, core.Login.UserId);
             foreach ((string name, DirectText text) in terms.Prepared)
             {
                 core.Statements.Put(name, statements.Find(text) ?? await statements.PrepareAsync(name, text).ConfigureAwait(false));
@@ -84,17 +84,17 @@ public sealed class RentedSession
                 core.Clock.CountHeld(hasFailed: false);
             }
 
-            outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync() : TryKeepAndNotifyAsync(terms))
+            outcome = !round.HasRows || await (round.Notifications is [] ? TryKeepAsync() : TryKeepAndNotifyAsync(means.Courier!))
                 .ConfigureAwait(false)
                 ? new RoundOutcome(null) { Block = round.Block, End = end, Change = change }
-                : new RoundOutcome(terms.Ticket!.Refusal ?? (watch.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
+                : new RoundOutcome(means.Ticket!.Refusal ?? (watch.HasWaited ? HomeReason.LockWait : HomeReason.Unavailable));
         }
         catch (Exception error) when (!round.HasCommittedWrites && HomeReasons.Of(error) is { } reason)
         {
             HomeReason own = !refusal.IsRefused || reason == HomeReason.LockWait ? reason
                 : core.Transaction.IsStatementOpen ? HomeReason.Function
                 : HomeReason.Command;
-            outcome = new RoundOutcome(refusal.Reason ?? terms.Ticket?.Refusal ?? own) { Owner = refusal.Owner };
+            outcome = new RoundOutcome(refusal.Reason ?? means.Ticket?.Refusal ?? own) { Owner = refusal.Owner };
         }
         finally
         {
@@ -112,7 +112,7 @@ public sealed class RentedSession
 
         // Another run here would draw new values and leave a gap, and one that has waited for a lock would lose its turn again.
         return admission.Draws.ForReply(isRepeated: outcome.Refusal is not null) is [_, ..] drawn ? outcome with { Drawn = drawn }
-            : outcome.Refusal == HomeReason.Unavailable && !watch.HasWaited && terms.Ticket is { IsOvertaken: true } overtaken
+            : outcome.Refusal == HomeReason.Unavailable && !watch.HasWaited && means.Ticket is { IsOvertaken: true } overtaken
                 ? outcome with { Owner = overtaken.Rows.Replicaset }
             : outcome;
     }
@@ -226,10 +226,10 @@ public sealed class RentedSession
         refusal.Require(round.Block is null || client.Discards == Discards.None, HomeReason.Command);
         return new SessionChange(
             StoredSettings.Write(core.Settings, (core.Login.UserId, core.Login.DatabaseOid)),
-            Sql.DirectProfile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
+            Sql.Handover!.Profile ?? throw refusal.Refuse(HomeReason.Session), client.Discards);
     }
 
-    private ValueTask<bool> TryKeepAndNotifyAsync(RoundTerms terms) => terms.Courier!.CommitAsync(
+    private ValueTask<bool> TryKeepAndNotifyAsync(INotificationCourier courier) => courier.CommitAsync(
         new DirectBatch(core.Evaluation.Chance.NextUuid(), core.Login.DatabaseOid, round.Notifications),
         () => refusal.IsRefused || round.TakeStop() ? new(false) : TryKeepAsync(),
         isKept => isKept ? CommitOutcome.Durable : CommitOutcome.Failed);

@@ -1,37 +1,42 @@
 namespace Picodata.Sql;
 
-/// <summary>What a round may do in a <see cref="RentedSession"/>.</summary>
-/// <param name="Ticket">Taken before the round is planned. Null when the round may use no rows.</param>
-/// <param name="Prepared">The client's prepared statements that the round names.</param>
-/// <param name="MayCommit">False when the client's instance would have the round repeated after a lost answer.</param>
-/// <param name="Drawn">The value that the client's instance has drawn for a key.</param>
-/// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
-public sealed record RoundTerms(
-    IDirectTicket? Ticket, (string Name, DirectText Text)[] Prepared, bool MayCommit = false, DrawnValue? Drawn = null,
-    CancellationToken Lost = default)
+/// <summary>What the client's instance allows a round in a <see cref="RentedSession"/>, and gives it.</summary>
+public record RoundTerms
 {
     /// <summary>For the time between rounds.</summary>
-    internal static RoundTerms None { get; } = new(null, []);
+    internal static RoundTerms None { get; } = new();
+
+    /// <summary>The client's prepared statements that the round names.</summary>
+    public (string Name, DirectText Text)[] Prepared { get; init; } = [];
+
+    /// <summary>It may commit writes. Otherwise the home repeats it after a lost answer.</summary>
+    public bool MayCommit { get; set; }
+
+    /// <summary>The value that the client's instance has drawn for a key.</summary>
+    public DrawnValue? Drawn { get; set; }
 
     /// <summary>The <see cref="Storage.Transaction.Ticket"/> of its transaction at all owners.</summary>
     public long LockTicket { get; init; }
 
     public RoundClient Client { get; init; }
 
-    public INotificationCourier? Courier { get; init; }
-
     /// <summary>The round was placed without a key. It goes on to another owner if its first spread rows are there.</summary>
-    public bool MayTravel { get; init; }
+    public bool MayTravel { get; set; }
 
     /// <summary>The round ends with its only query, and its client can get that query's rows before the round's end.</summary>
-    public bool MayStream { get; init; }
+    public virtual bool MayStream => false;
 
     /// <summary>The client's <see cref="SessionState.Settings"/>, for a round that may change its session. Else null.</summary>
-    public byte[]? Settings { get; init; }
+    public byte[]? Settings { get; set; }
 
     /// <summary>The client's <see cref="DirectDraws.Taken"/>, for a round that seems to ask for such a value. Else empty.</summary>
     public (uint SequenceOid, long Value)[] Taken { get; init; } = [];
 }
+
+/// <summary>What the instance that runs a round gives it.</summary>
+/// <param name="Ticket">Taken before the round is planned. Null when the round may use no rows.</param>
+/// <param name="Lost">As for <see cref="IDirectRows.Enter"/>.</param>
+public readonly record struct RoundMeans(IDirectTicket? Ticket, INotificationCourier? Courier = null, CancellationToken Lost = default);
 
 /// <summary>What a round knows of its client, beside the profile.</summary>
 /// <param name="SenderId">The process id of its session. Null when that has to send the round's notifications itself.</param>

@@ -14,6 +14,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     private const long MostNotifiedBytes = 64 * 1024;
 
     private RoundTerms terms = RoundTerms.None;
+    private RoundMeans means;
     private IDirectBlock? part;
     private Transaction? storage;
     private IShardedTransaction? elsewhere;
@@ -48,7 +49,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     public Notification[] Notifications { get; private set; } = [];
 
     /// <summary>The process id for notifications. It leaves the round to the home when that has to send them.</summary>
-    public int Sender => terms is { Courier: not null, Client.SenderId: { } id } ? id : throw refusal.Refuse(HomeReason.Session);
+    public int Sender => means.Courier is not null && terms.Client.SenderId is { } id ? id : throw refusal.Refuse(HomeReason.Session);
 
     /// <summary>
     /// False in a block that may have to be handed over soon, which a stream would prevent: others wait for its rows, or its snapshot ends.
@@ -58,11 +59,11 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
     public RoundClient Client => terms.Client;
 
-    public IDirectTicket Ticket => terms.Ticket!;
+    public IDirectTicket Ticket => means.Ticket!;
 
     private bool HasWrites => storage?.HasWrites == true || elsewhere?.HasWrites == true;
 
-    public void Begin(RoundTerms given) => terms = given;
+    public void Begin(RoundTerms ofClient, RoundMeans ofOwner) => (terms, means) = (ofClient, ofOwner);
 
     /// <summary>Runs BEGIN. The round must not have had a transaction, or have changed its session.</summary>
     public void BeginBlock(bool isReadOnly)
@@ -74,10 +75,10 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Begins a transaction, or enters this replicaset's part of the block.</summary>
     public Transaction Open(bool inBlock, TransactionCharacteristics modes)
     {
-        refusal.Require(terms.Ticket is not null && !HasRows && !undoesEarlierRounds && inBlock == (Block is not null), HomeReason.Command);
+        refusal.Require(means.Ticket is not null && !HasRows && !undoesEarlierRounds && inBlock == (Block is not null), HomeReason.Command);
         HasRows = true;
         bool keepsView = modes.Isolation != IsolationLevel.ReadCommitted;
-        part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), terms.Lost, keepsView);
+        part = Block is null ? null : Ticket.Rows.Enter(Block.Id, Block.StatementsAt(Ticket.Rows.Replicaset), means.Lost, keepsView);
         storage = Block is null ? engine.Database.BeginTransaction(modes.Isolation, modes.IsReadOnly) : part?.Transaction;
         refusal.Require(
             storage is not null && (Block?.Snapshot is not { } snapshot || Ticket.TryUseSnapshot(snapshot.Cut, storage)),
@@ -156,10 +157,10 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         };
 
     /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>
-    public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable : terms.Ticket?.ObstacleAfter(age, storage);
+    public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable : means.Ticket?.ObstacleAfter(age, storage);
 
     /// <summary>True when the round has to end early. One that streams cannot be taken back on request. Any thread may ask.</summary>
-    public bool TakeStop() => terms.Lost.IsCancellationRequested || engine.Direct.Stops.StopsAll
+    public bool TakeStop() => means.Lost.IsCancellationRequested || engine.Direct.Stops.StopsAll
         || (engine.Direct.Stops.Take(terms.LockTicket) && !refusal.IsStreaming);
 
     /// <summary>
@@ -222,7 +223,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Forgets the round and the block.</summary>
     public void Clear()
     {
-        (terms, part, storage, elsewhere, Block, taken, Notifications) = (RoundTerms.None, null, null, null, null, null, []);
+        (terms, means, part, storage, elsewhere, Block, taken, Notifications) = (RoundTerms.None, default, null, null, null, null, null, []);
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 

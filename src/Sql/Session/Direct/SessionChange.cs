@@ -18,7 +18,7 @@ public enum Discards
 /// session runs something again.
 /// </summary>
 /// <param name="Settings">The new <see cref="SessionState.Settings"/>.</param>
-/// <param name="Profile">The <see cref="ISqlSession.DirectProfile"/> that they give.</param>
+/// <param name="Profile">The <see cref="DirectHandover.Profile"/> that they give.</param>
 public sealed record SessionChange(byte[] Settings, SessionProfile Profile, Discards Discards)
 {
     /// <summary>This change and an earlier one together.</summary>

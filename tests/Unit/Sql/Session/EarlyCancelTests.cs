@@ -42,10 +42,10 @@ public sealed class EarlyCancelTests
         await using var client = new SqlClient(session);
 
         clock.Session = hasBlock ? null : session;
-        session.ReplaceStatement("", new DirectText("select 1", []), told: null);
-        session.NoteAttempt(TimeSpan.FromMilliseconds(attemptMs), "");
+        session.Handover!.ReplaceStatement("", new DirectText("select 1", []), told: null);
+        session.Handover!.NoteAttempt(TimeSpan.FromMilliseconds(attemptMs), "");
         clock.Session = session;
-        await (hasBlock ? session.TakeOverAsync(new BlockState(Guid.NewGuid(), DateTimeOffset.UnixEpoch, null)) : default);
+        await (hasBlock ? session.Handover!.TakeOverAsync(new BlockState(Guid.NewGuid(), DateTimeOffset.UnixEpoch, null)) : default);
         clock.Session = null;
 
         Exception? error = await Record.ExceptionAsync(async () => await session.ParseAsync("next", "select 2", [], default));

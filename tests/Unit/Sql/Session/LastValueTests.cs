@@ -21,7 +21,7 @@ public sealed class LastValueTests
         Assert.Equal("(500)", await client.RunAsync("SELECT lastval()"));
 
         // A direct statement has drawn both values at another instance.
-        session.NoteDraws([(OidOf("s"), 700), (OidOf("log__rowid_seq"), 9)], []);
+        session.Handover!.NoteDraws([(OidOf("s"), 700), (OidOf("log__rowid_seq"), 9)], []);
         Assert.Equal("(700)", await client.RunAsync("SELECT lastval()"));
 
         uint OidOf(string name) => bench.Engine.State.Catalog.AllRelations.Single(relation => relation.Name == name).Oid;

@@ -120,7 +120,7 @@ public sealed class RentedRoundTests : IAsyncLifetime
         try
         {
             var request = new DirectRequest(Profile, new Frames().Query(sql).ToArray(), null) { MayCommit = true, MayTravel = mayTravel };
-            return round.ReplyTo(await round.RunAsync(request, ticket, null, default));
+            return round.ReplyTo(await round.RunAsync(request, new(ticket)));
         }
         finally
         {

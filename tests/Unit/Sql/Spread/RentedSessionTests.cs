@@ -91,10 +91,10 @@ public sealed class RentedSessionTests : IAsyncLifetime
         RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
         var output = new TextOutput(session.Sql);
         var ticket = new OpenTicket { Obstacle = stopper == "the ticket" ? HomeReason.TooLong : null };
-        var terms = new RoundTerms(ticket, [], MayCommit: true, Lost: new CancellationToken(stopper == "the stream")) { LockTicket = -1 };
+        var means = new RoundMeans(ticket, Lost: new CancellationToken(stopper == "the stream"));
         places.Engines["owner1"].Direct.Stops.Add(stopper switch { "the client" => -1, "another round" => -2, _ => 0 });
 
-        RoundOutcome outcome = await session.RunAsync(terms, async () =>
+        RoundOutcome outcome = await session.RunAsync(new() { MayCommit = true, LockTicket = -1 }, means, async () =>
         {
             await session.Sql.ParseAsync("", Add, [], default);
             await session.Sql.ExecuteAsync(await session.Sql.BindAsync("", "", [], [], default), 0, output, default);
@@ -143,7 +143,7 @@ public sealed class RentedSessionTests : IAsyncLifetime
     {
         RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
 
-        RoundOutcome outcome = await session.RunAsync(new RoundTerms(new OpenTicket(), [], MayCommit: true) { LockTicket = -1 }, async () =>
+        RoundOutcome outcome = await session.RunAsync(new() { MayCommit = true, LockTicket = -1 }, new(new OpenTicket()), async () =>
         {
             await session.Sql.SimpleQueryAsync(Add, new TextOutput(session.Sql), default);
             places.Engines["owner1"].Direct.Stops.Add(-1);
@@ -158,16 +158,16 @@ public sealed class RentedSessionTests : IAsyncLifetime
     {
         await using ISqlSession client = places.Bench.Session();
         await client.ParseAsync("own", Add, [], default);
-        DirectText text = client.TextOf("own")!.Text;
+        DirectText text = client.Handover!.TextOf("own")!.Text;
         var statements = new HashSet<IPreparedStatement>();
 
         foreach (string[] names in (string[][])[["a"], ["b", "c"]])
         {
             RentedSession session = places.Engines["owner1"].Direct.Rent(Profile, null)!;
-            var terms = new RoundTerms(new OpenTicket(), [.. names.Select(name => (name, text))], MayCommit: true);
-            RoundOutcome outcome = await session.RunAsync(terms, async () =>
+            var terms = new RoundTerms { Prepared = [.. names.Select(name => (name, text))], MayCommit = true };
+            RoundOutcome outcome = await session.RunAsync(terms, new(new OpenTicket()), async () =>
             {
-                Assert.All(((string[])["a", "b", "c"]).Except(names), other => Assert.Null(session.Sql.TextOf(other)));
+                Assert.All(((string[])["a", "b", "c"]).Except(names), other => Assert.Null(session.Sql.Handover!.TextOf(other)));
                 foreach (string name in names)
                 {
                     statements.Add(session.Sql.GetStatement(name));
@@ -268,7 +268,8 @@ public sealed class RentedSessionTests : IAsyncLifetime
         try
         {
             return await session.RunAsync(
-                new RoundTerms(ticket, [], mayCommit), () => session.Sql.SimpleQueryAsync(script, output ?? new(session.Sql), default));
+                new() { MayCommit = mayCommit }, new(ticket),
+                () => session.Sql.SimpleQueryAsync(script, output ?? new(session.Sql), default));
         }
         finally
         {

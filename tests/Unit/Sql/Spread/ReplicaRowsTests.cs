@@ -161,7 +161,7 @@ public sealed class ReplicaRowsTests : IAsyncLifetime
         RentedSession session = places.Engines["owner1"].Direct.Rent(profile, block: null)!;
         try
         {
-            RoundOutcome outcome = await session.RunAsync(new RoundTerms(replica.Begin(), []), async () =>
+            RoundOutcome outcome = await session.RunAsync(new(), new(replica.Begin()), async () =>
             {
                 var output = new TextOutput(session.Sql);
                 await session.Sql.ParseAsync("", sql, [], default);

@@ -1,10 +1,9 @@
-using Picodata.Sql;
 using Picodata.Storage.Files;
 
-namespace Picodata.Server;
+namespace Picodata.Sql;
 
-/// <summary>The MessagePack form of what both requests and replies of the service <c>direct</c> carry.</summary>
-internal static class DirectValues
+/// <summary>The MessagePack form of what the requests and replies of direct rounds carry, and of what a session is told of them.</summary>
+public static class DirectValues
 {
     public delegate T ItemReader<T>(ref MsgPackReader reader);
 
@@ -29,11 +28,39 @@ internal static class DirectValues
         }
     }
 
+    /// <summary>Returns what <see cref="Unpack"/> reads.</summary>
+    public static byte[] Pack(IReadOnlyList<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending, BlockState? block)
+    {
+        var writer = new MsgPackWriter();
+        writer.WriteTaken(taken);
+        writer.WriteDrawn(pending);
+        writer.WriteBlock(block);
+        writer.WriteString(block?.LastText ?? "");
+        return writer.ToArray();
+    }
+
+    public static ((uint SequenceOid, long Value)[] Taken, DrawnValue[] Pending, BlockState? Block) Unpack(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        return (ReadTaken(ref reader), ReadDrawn(ref reader),
+            ReadBlock(ref reader) is { } block ? block with { LastText = reader.ReadString() } : null);
+    }
+
+    public static (uint SequenceOid, long Value)[] ReadTaken(ref MsgPackReader reader) =>
+        ReadList(ref reader, static (ref from) => (from.ReadUInt32(), from.ReadInt64()));
+
+    public static void WriteTaken(this MsgPackWriter writer, IReadOnlyList<(uint SequenceOid, long Value)> values) =>
+        writer.WriteList(values, static (to, taken) =>
+        {
+            to.WriteUInt64(taken.SequenceOid);
+            to.WriteInt64(taken.Value);
+        });
+
     public static DrawnValue[] ReadDrawn(ref MsgPackReader reader) =>
         ReadList(ref reader, static (ref from) =>
             new DrawnValue(from.ReadUInt32(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), (int)from.ReadInt64()));
 
-    public static void WriteDrawn(this MsgPackWriter writer, DrawnValue[] values) =>
+    public static void WriteDrawn(this MsgPackWriter writer, IReadOnlyList<DrawnValue> values) =>
         writer.WriteList(values, static (to, drawn) =>
         {
             to.WriteUInt64(drawn.SequenceOid);
