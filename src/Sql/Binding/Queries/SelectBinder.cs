@@ -40,10 +40,9 @@ internal static class SelectBinder
         var grouping = new Grouping();
         GroupByBinder.Bind(body, scope, targets, grouping);
         BoundExpression? having = BindHaving(body, scope, frame);
-        List<int> distinctOn =
-            [.. body.DistinctOn.Select(e => OrderByBinder.FindTarget(e, targets, visible, frame, "DISTINCT ON")).Distinct()];
+        List<int> distinctOn = body.DistinctOn.Select(e => OrderByBinder.FindTarget(e, targets, visible, frame, "DISTINCT ON")).ToList();
         List<BoundTargetSort> order = OrderByBinder.Bind(syntax.OrderBy, targets, visible, frame);
-        CheckDistinct(frame.Context, body, targets, visible, distinctOn, order);
+        CheckDistinct(body, targets, visible, distinctOn, order);
         if (frame.HasSets)
         {
             CheckConditionalSets(parent.Context, targets, body.Position);
@@ -118,7 +117,7 @@ internal static class SelectBinder
             SqlStates.FeatureNotSupported, "set-returning functions are not allowed in CASE or COALESCE", position);
 
     private static void CheckDistinct(
-        BindingContext context, SelectBody body, List<BoundTarget> targets, int visible, List<int> distinctOn, List<BoundTargetSort> order)
+        SelectBody body, List<BoundTarget> targets, int visible, List<int> distinctOn, List<BoundTargetSort> order)
     {
         if (!body.IsDistinct)
         {
@@ -127,10 +126,16 @@ internal static class SelectBinder
 
         if (distinctOn.Count > 0)
         {
-            context.RefuseOutsideOfViews(
-                !order.Select(key => key.Target).Distinct().Take(distinctOn.Count).All(distinctOn.Contains),
-                SqlStates.InvalidColumnReference, "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
-                body.DistinctOn[0].Position);
+            for (int i = 0; i < Math.Min(order.Count, distinctOn.Count); i++)
+            {
+                if (!distinctOn.Contains(order[i].Target))
+                {
+                    throw Error(
+                        SqlStates.InvalidColumnReference, "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
+                        body.DistinctOn[0].Position);
+                }
+            }
+
             return;
         }
 

@@ -92,7 +92,11 @@ internal sealed partial class DdlContext
     /// <param name="dropsRows">All rows are about to go.</param>
     public void NeedRows(TableDef table, bool dropsRows = false)
     {
-        if (!dropsRows)
+        if (dropsRows)
+        {
+            Locks.Emptied.Add(table.SpaceId);
+        }
+        else
         {
             WaitingTables.RequireRows(table);
         }

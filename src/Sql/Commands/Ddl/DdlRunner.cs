@@ -35,6 +35,7 @@ internal sealed class DdlRunner(
 
         HasRun = true;
         int doubts = 0;
+        SpreadTable[] forgotten = [];
         using IAttempts attempts = runner.OpenAttempts();
         while (true)
         {
@@ -51,10 +52,10 @@ internal sealed class DdlRunner(
             (int start, int startElsewhere) = (current.Savepoint(), transaction.Elsewhere?.Savepoint() ?? 0);
             RowsElsewhereException? elsewhere = null;
             SpreadTable? unclaimed = null;
-            Task wait;
+            Task wait = Task.CompletedTask;
             try
             {
-                return RunOnce(current, statement, run, ref doubts);
+                return RunOnce(current, statement, context => RequireEmptied(forgotten, context, run(context)), ref doubts);
             }
             catch (LockWaitException blocked)
             {
@@ -63,12 +64,10 @@ internal sealed class DdlRunner(
             catch (RowsElsewhereException found)
             {
                 elsewhere = found;
-                wait = Task.CompletedTask;
             }
             catch (UnclaimedPlaceException first)
             {
                 unclaimed = first.Table;
-                wait = Task.CompletedTask;
             }
 
             notices.Truncate(told);
@@ -79,6 +78,7 @@ internal sealed class DdlRunner(
             if (elsewhere is not null)
             {
                 wait = await spread.BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
+                forgotten = elsewhere.DropsRows && wait == Task.CompletedTask ? [.. forgotten, elsewhere.Table] : forgotten;
             }
             else if (unclaimed is not null)
             {
@@ -103,6 +103,17 @@ internal sealed class DdlRunner(
             }
         }
     }
+
+    /// <summary>
+    /// Returns the tag. An earlier attempt has deleted the maps of these tables, so their rows are lost unless this one removes them.
+    /// Its names may have come to mean other tables meanwhile.
+    /// </summary>
+    private static string RequireEmptied(SpreadTable[] forgotten, DdlContext context, string tag) =>
+        forgotten.FirstOrDefault(table => !context.Locks.Emptied.Contains(table.SpaceId)) is { } kept
+            ? throw new DbException(
+                SqlStates.SerializationFailure, $"the statement no longer concerns table \"{kept.Name}\"",
+                "Another session has changed the definitions while it waited.", "run the statement again")
+            : tag;
 
     private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run, ref int doubts)
     {

@@ -19,6 +19,9 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
 
     public WrittenObjects Written { get; } = new();
 
+    /// <summary>The spaces of the tables whose rows this run removes.</summary>
+    public HashSet<uint> Emptied { get; } = [];
+
     /// <summary>The oids of the objects that the statement has created, changed or dropped.</summary>
     /// <param name="last">The catalog with all writes of the statement.</param>
     public HashSet<uint> Changed(CatalogState last) => Written.Oids(first, last);
