@@ -208,10 +208,10 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
                 answer = await AnswerAsync(() => transaction.LockKeys(spaceId, default, given.WrittenSpan)).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
                 return answer with { Row = row };
-            if (asFound)
-                rows.WriteRaw(answer.Tuple.Span);
-            else
+            if (!asFound)
                 rows.WriteBoolean(!answer.Tuple.IsEmpty);
+            else if (locks is null || rows.Length < LockBatch.AnswerBytes)
+                rows.WriteRaw(answer.Tuple.Span);
         }
         return new BranchAnswer(WriteOutcome.Done, 0, rows.WrittenMemory);
     }

@@ -7,6 +7,9 @@ namespace Picodata.Sharding;
 /// <summary>Frames of <see cref="BranchWire"/> over a stream. One thread writes and one reads at a time; what was read is valid until the next frame is asked for.</summary>
 internal sealed class BranchFrames(Stream stream)
 {
+    /// <summary>The texts of an error are cut to so many characters, so that it fits into a frame.</summary>
+    private const int LongestText = 4 << 20;
+
     private readonly MsgPackWriter outgoing = new(1024);
     private readonly FrameReader reader = new(stream, BranchWire.MostBytes);
     private int last = -1;
@@ -28,6 +31,22 @@ internal sealed class BranchFrames(Stream stream)
         return outgoing;
     }
 
+    /// <summary>
+    /// Drops the last frame and throws 54000 if it is too long. Its reader would end the stream, and with it the branches of all sessions.
+    /// </summary>
+    public void CheckLength()
+    {
+        if (last >= 0 && outgoing.Length - last is > BranchWire.MostBytes and var length)
+        {
+            outgoing.Truncate(last);
+            last = -1;
+            throw new DbException(
+                SqlStates.ProgramLimitExceeded,
+                $"a message between replicasets is too long ({length} bytes, at most {BranchWire.MostBytes})",
+                hint: "use fewer large values in one row of the result, or in the statement's conditions");
+        }
+    }
+
     /// <summary>Sends all frames that were begun.</summary>
     public async ValueTask SendAsync(CancellationToken cancel)
     {
@@ -45,6 +64,7 @@ internal sealed class BranchFrames(Stream stream)
         body.WriteInt64(reply.Second);
         body.WriteInt64(reply.Savepoint);
         body.WriteRaw(reply.Bytes.Span);
+        CheckLength();
         return SendAsync(cancel);
     }
 
@@ -56,7 +76,7 @@ internal sealed class BranchFrames(Stream stream)
             if (text is null)
                 body.WriteNil();
             else
-                body.WriteString(text);
+                body.WriteString(text.Length > LongestText ? text[..LongestText] : text);
         }
         return SendAsync(cancel);
     }

@@ -108,6 +108,7 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
             cancel.ThrowIfCancellationRequested();
             throw new PeerException(PeerFailure.Unreachable, reason);
         }
+        frames.CheckLength();
         await SendAsync().ConfigureAwait(false);
         if (!stop.CanBeCanceled)
             return await AnswerAsync(cancel).ConfigureAwait(false);

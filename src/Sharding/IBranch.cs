@@ -183,6 +183,7 @@ public interface IBranch : IAsyncDisposable
         uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode = RowLockMode.NoKeyUpdate);
 
     /// <summary>As <see cref="LockAsync"/>, as found, for many rows. Stops at the first that is not Done, and gives its answer; else the newest versions, one after the other.</summary>
+    /// <remarks>With a ticket, the rows after the first <see cref="LockBatch.AnswerBytes"/> are locked but not returned.</remarks>
     /// <param name="primaryKeys">One after the other.</param>
     ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode, LockPurpose purpose);
 

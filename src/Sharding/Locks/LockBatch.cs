@@ -8,9 +8,12 @@ internal sealed class LockBatch(
     Transaction home, uint spaceId, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, LockPurpose purpose)
     : RowBatch(spaceId, keys)
 {
+    /// <summary>An owner's answer has no further rows once it has so many bytes.</summary>
+    public const int AnswerBytes = 16 << 20;
+
     public RowLocking Locking { get; } = new(mode, AsFound: purpose != LockPurpose.Parent);
 
-    /// <summary>The newest versions of found rows.</summary>
+    /// <summary>The newest versions of found rows. Empty for those that an answer has left out.</summary>
     public ReadOnlyMemory<byte>[] Tuples => field ??= new ReadOnlyMemory<byte>[Rows.Count];
 
     /// <summary>True for each parent that is known to exist.</summary>

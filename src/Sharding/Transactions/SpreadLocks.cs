@@ -51,6 +51,15 @@ internal sealed class SpreadLocks(
 
         var batch = new LockBatch(local, table.SpaceId, keys, mode, deletes ? LockPurpose.Delete : LockPurpose.Found);
         WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, batch.Locking), Cancel);
+        for (int i = 0; i < keys.Count && result.Outcome == WriteOutcome.Done; i++)
+        {
+            if (batch.Tuples[i].IsEmpty)
+            {
+                result = Lock(table, keys[i].Span, batch.Locking, waits: true, out ReadOnlySpan<byte> tuple);
+                batch.Tuples[i] = tuple.ToArray();
+            }
+        }
+
         tuples = batch.Tuples;
         LockedRows? locked = result.Outcome == WriteOutcome.Done ? new LockedRows(local, table.SpaceId, [.. keys], tuples) : null;
         if (deletes)
