@@ -17,8 +17,7 @@ internal sealed class SpreadReads(
 
     public bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple)
     {
-        TableReach seen = views.ReachOf(table);
-        string[] owners = BucketOf(table, indexId, key) is { } bucket ? [seen.Map.OwnerOf(bucket)] : [.. seen.Owners];
+        string[] owners = [.. BucketOf(table, indexId, key) is { } bucket ? OwnersAt(table, bucket) : views.ReachOf(table).Owners];
         if (!owners.Contains(Here) || !local.TryGet(table.SpaceId, indexId, key, out tuple))
         {
             return TryGetElsewhere(owners, table.SpaceId, indexId, key.ToArray(), isLatest: false, out tuple);

@@ -38,6 +38,23 @@ public sealed class LookupJoinTests
         Assert.InRange(await CountCallsAsync(twins, sql), 1, 80);
     }
 
+    /// <summary>The rows are too wide to be brought. So the home joins them, with views only where its condition has keys.</summary>
+    [Fact]
+    public async Task A_lookup_outside_the_keys_of_the_condition_finds_nothing()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("insert into t select i % 100, i, i, i, 'v' from generate_series(2001, 40000) i; analyze");
+
+        for (int k = 0; k < 14; k++)
+        {
+            string sql = $"""
+                select count(*) from (select k + {k} k, repeat('x', 6000000 + k) pad from (values (0), (1), (2), (3)) v (k) offset 0) m
+                join t on t.k = m.k % 100 and t.id = m.k + 100 and t.v < pad where t.k in ({k}, {k + 1})
+                """;
+            Assert.Equal("(2)", await twins.RunAsync(sql));
+        }
+    }
+
     [Fact]
     public async Task A_key_may_have_more_rows_than_fit_into_a_page()
     {
