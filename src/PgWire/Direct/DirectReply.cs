@@ -49,7 +49,7 @@ public readonly record struct DirectReply(byte[]? Answer)
 
     public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 
-    /// <summary>Takes the place of a reply that cannot reach the client's instance. The home repeats a round that cannot have committed.</summary>
+    /// <summary>Takes the place of a reply that does not arrive. The home repeats a round that cannot have committed.</summary>
     public static DirectReply Lost(DirectRequest request, string reason) => !request.MayCommit ? default : Of(
         new DbException(
             SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}",

@@ -157,7 +157,11 @@ internal sealed partial class PlanCompiler
             _ => (rows.Input, null, null),
         };
         RowLocator[] targets = [.. rows.Targets.Select(target => new RowLocator(target.Table, [.. target.KeySlots]))];
-        return new LockRowsShape(Node(input), targets, rows.Wait, rows.OutputCount, Optional(count), Optional(offset)) { Mode = rows.Mode };
+        return new LockRowsShape(Node(input), targets, rows.Wait, rows.OutputCount, Optional(count), Optional(offset))
+        {
+            Mode = rows.Mode,
+            IsLimited = rows.IsLimited,
+        };
     }
 
     private Func<ExecutionContext, WriteRun> WithWrites(WithNode with)

@@ -131,7 +131,12 @@ public sealed partial class Planner
         node = needsSort || !query.WithTies ? Limited(node, query, needsSort ? keys : null) : LimitTies(node, query, keys);
         if (locks is not null)
         {
-            return new LockRowsNode(node, locks, query.LockWait, visible) { Mode = query.LockMode, Estimate = node.Estimate };
+            return new LockRowsNode(node, locks, query.LockWait, visible)
+            {
+                Mode = query.LockMode,
+                IsLimited = query.Limit is not null,
+                Estimate = node.Estimate,
+            };
         }
 
         return visible == targets.Count ? node : Strip(node, visible);

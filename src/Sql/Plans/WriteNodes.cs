@@ -104,6 +104,9 @@ public sealed record LockRowsNode(PlanNode Input, IReadOnlyList<LockTarget> Targ
 {
     public Storage.RowLockMode Mode { get; init; } = Storage.RowLockMode.Update;
 
+    /// <summary>True when a LIMIT may keep further rows from the input.</summary>
+    public bool IsLimited { get; init; }
+
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => [.. ColumnsOf(Input).Take(OutputCount)];
 

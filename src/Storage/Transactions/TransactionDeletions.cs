@@ -2,7 +2,7 @@ namespace Picodata.Storage;
 
 /// <summary>
 /// A row that is deleted and inserted anew is another row, though its key and its lock are the same. Statements that wait for the old one are
-/// told, so that they leave the new one alone when they run again.
+/// told, so that they can leave the new one alone when they run again.
 /// </summary>
 public sealed unsafe partial class Transaction
 {

@@ -40,7 +40,8 @@ internal static class SelectBinder
         var grouping = new Grouping();
         GroupByBinder.Bind(body, scope, targets, grouping);
         BoundExpression? having = BindHaving(body, scope, frame);
-        List<int> distinctOn = body.DistinctOn.Select(e => OrderByBinder.FindTarget(e, targets, visible, frame, "DISTINCT ON")).ToList();
+        List<int> distinctOn =
+            [.. body.DistinctOn.Select(e => OrderByBinder.FindTarget(e, targets, visible, frame, "DISTINCT ON")).Distinct()];
         List<BoundTargetSort> order = OrderByBinder.Bind(syntax.OrderBy, targets, visible, frame);
         CheckDistinct(body, targets, visible, distinctOn, order);
         if (frame.HasSets)

@@ -39,7 +39,7 @@ internal sealed partial class FragmentFrom
 
         BoundExpression[] key = [.. keys.Select(rows.Over)];
         BoundExpression[] hashed = [.. key.Where(part => HashesAlike(part.Type))];
-        bool areTogether = !needsOrder && rows.GroupKeys.Any(placed => placed.All(key.Contains));
+        bool areTogether = !needsOrder && rows.HasWholeGroups(key);
         bool isStreamed = node is AggregateNode { Sorted: true } && !hasParts; // the home keeps one group at a time
         if (!areTogether && (hashed.Length == 0 || isStreamed || (needsOrder && (sent.Count > earlier || !rows.HasIndexOrder))))
         {
@@ -66,15 +66,15 @@ internal sealed partial class FragmentFrom
     private PlacedRows? Window(WindowNode node)
     {
         PlanNode input = node.PartitionBy.Count + node.OrderBy.Count == 0 ? node.Input : ((SortNode)node.Input).Input;
-        if (Of(input) is not { } rows)
+        if (PartitionUnion.LosesPruning(input) || Of(input) is not { } rows)
         {
             return null;
         }
 
         BoundExpression[] key = [.. node.PartitionBy.Select(rows.Over)];
-        if (rows.HasWholeGroups(key))
+        if (rows.OnlyKey is not null || rows.HasWholeGroups(key))
         {
-            return PlacedWindows.Of(node, rows, text, sortsInput: input is not WindowNode);
+            return PlacedWindows.Of(node, rows, text, sortsInput: input is not WindowNode && !rows.IsJoin);
         }
 
         double count = input.Estimate.Rows;

@@ -225,7 +225,8 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
 
     /// <summary>One NULL on the right side decides for all places, so that side has to be brought.</summary>
     private PlacedRows? NotIn(HashJoinNode join) =>
-        text.HaveAllThisVersion && IsWorthBringing(join.Right, join.Left) && Of(join.Left) is { } left && Bring(join.Right) is { } right
+        IsWorthBringing(join.Right, join.Left) && !PartitionUnion.LosesPruning(join.Left) && Of(join.Left) is { } left
+        && text.HaveAllThisVersion && Bring(join.Right) is { } right
             ? NotInJoins.Write(join, left, right, text)
             : null;
 
@@ -261,7 +262,10 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
 
         (BoundRange range, string from) = text.Add(BroughtRows.Define(brought.Count, types));
         brought.Add(node);
-        return new PlacedRows(from, [], [.. types.Select((_, i) => Column(range, i))]) { Order = [IndexKey(Column(range, types.Length), false)] };
+        return new PlacedRows(from, [], [.. types.Select((_, i) => Column(range, i))])
+        {
+            Order = [IndexKey(Column(range, types.Length), isDescending: false)],
+        };
     }
 
     /// <param name="areTogether">Rows that match were sent to the same place.</param>

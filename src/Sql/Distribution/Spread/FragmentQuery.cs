@@ -113,7 +113,7 @@ internal sealed class FragmentQuery
         };
     }
 
-    /// <summary>Each place's first row for each key, in the order of the sort below the node. Null when the places cannot do that.</summary>
+    /// <summary>Each place's first row for each key, in the order of the sort. Null when the places cannot do that.</summary>
     public PlanNode? TryDistinctOn(DistinctOnNode node, SortNode sort)
     {
         if (!text.HaveAllThisVersion || !node.Keys.Concat(sort.Keys.Select(key => key.Expression)).All(key => key is BoundSlot))

@@ -228,7 +228,9 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             case BoundAggregate aggregate:
                 return IsPlain(aggregate.Function) && WriteAggregate(aggregate, text);
             case BoundWindowCall window:
-                return (window.Aggregate is null || IsPlain(window.Aggregate)) && WriteWindowCall(window, text);
+                // Each row would carry the collected values of its whole frame.
+                return (window.Aggregate is not { } over || (IsPlain(over) && over.Name is not ("array_agg" or "string_agg")))
+                    && WriteWindowCall(window, text);
             case BoundRelabel relabel:
                 return Write(relabel.Operand, text);
             case BoundCoalesce coalesce:
@@ -278,6 +280,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             return true;
         }
 
+        // A day before a moment depends on the time zone.
+        UsesTimeZone |= window is { Mode: FrameMode.Range, OrderBy: [var key] } && key.Expression.Type == SqlType.TimestampTz;
         bool WriteBound(string before, BoundFrameBound bound) => WriteAll(text, before, "", bound.Kind switch
         {
             FrameBoundKind.UnboundedPreceding => "UNBOUNDED PRECEDING",
@@ -287,7 +291,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             _ => "UNBOUNDED FOLLOWING",
         }, bound.Offset is null ? [] : [bound.Offset]);
 
-        bool isWritten = WriteBound($" {window.Mode.ToString().ToUpperInvariant()} BETWEEN ", window.Start) && WriteBound(" AND ", window.End);
+        bool isWritten = WriteBound($" {window.Mode.ToString().ToUpperInvariant()} BETWEEN ", window.Start)
+            && WriteBound(" AND ", window.End);
         text.Append(window.Exclusion switch
         {
             FrameExclusion.CurrentRow => " EXCLUDE CURRENT ROW",

@@ -9,11 +9,18 @@ internal static class NotInJoins
 
     /// <summary>Returns null when a key cannot be written.</summary>
     /// <param name="right">Rows that every place has.</param>
-    public static PlacedRows? Write(HashJoinNode join, PlacedRows left, PlacedRows right, FragmentText text) =>
-        text.Of(Conditions.Bare(left.Over(join.LeftKeys[0]))) is { } value
-        && text.Of(Conditions.Bare(right.Over(join.RightKeys[0]))) is { } listed
-            ? left with { Conditions = [.. left.Conditions, $"{value} NOT IN (SELECT {listed} {right.FromWhere})"] }
+    public static PlacedRows? Write(HashJoinNode join, PlacedRows left, PlacedRows right, FragmentText text)
+    {
+        (BoundExpression value, BoundExpression listed) = (left.Over(join.LeftKeys[0]), right.Over(join.RightKeys[0]));
+
+        // The place chooses the operator again, so the comparison has to keep its meaning as a whole.
+        (int, int, int) mark = text.Mark();
+        bool isSame = text.Of(new BoundComparison(ComparisonOperator.Equal, value, listed)) is not null;
+        text.BackTo(mark);
+        return isSame && text.Of(Conditions.Bare(value)) is { } sought && text.Of(Conditions.Bare(listed)) is { } column
+            ? left with { Conditions = [.. left.Conditions, $"{sought} NOT IN (SELECT {column} {right.FromWhere})"] }
             : null;
+    }
 
     /// <param name="value">Over the node's row.</param>
     private static bool MayBeNull(PlanNode node, BoundExpression value)

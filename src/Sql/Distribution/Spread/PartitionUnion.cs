@@ -52,6 +52,13 @@ internal static class PartitionUnion
         };
     }
 
+    /// <summary>True when a run chooses among the partitions below a node. Their union would read all of them.</summary>
+    public static bool LosesPruning(PlanNode node)
+    {
+        StackGuard.Check();
+        return node is PartitionScanNode { Operands.Count: > 0, Inputs.Count: > 1 } || node.Children.Any(LosesPruning);
+    }
+
     private static int[] KeyPositions(PlacedRows rows) => Array.ConvertAll(rows.Keys[0], column => rows.Row.ToList().IndexOf(column));
 
     private static string? Query(PlacedRows rows, FragmentText text)

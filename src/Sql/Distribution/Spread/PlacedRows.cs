@@ -42,7 +42,7 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     public string FromWhere => $"FROM {From}{(Conditions.Count == 0 ? "" : " WHERE " + string.Join(" AND ", Conditions))}";
 
     /// <summary>True when rows with equal values of these expressions are at one place.</summary>
-    public bool HasWholeGroups(BoundExpression[] key) => OnlyKey is not null || GroupKeys.Any(placed => placed.All(key.Contains));
+    public bool HasWholeGroups(BoundExpression[] key) => GroupKeys.Any(placed => placed.All(key.Contains));
 
     /// <summary>An expression over the node's row, over columns of the relations.</summary>
     public BoundExpression Over(BoundExpression expression) => Over(expression, Row);

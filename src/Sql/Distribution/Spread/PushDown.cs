@@ -4,8 +4,9 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Lets the places of spread tables do what they can of a finished plan: conditions, joins, partial aggregates, DISTINCT, the first rows by some order. What they give is put together by the same kind of node at home, so the
-/// result is that of the plan as it was. A plan stays right when a table comes home, or is spread further: it runs where there are rows.
+/// Lets the places of spread tables do what they can of a finished plan: conditions, joins, windows, partial aggregates, DISTINCT, and the
+/// first rows of an order. The same kind of node at the home combines their rows, so the result is that of the original plan.
+/// A plan stays right when a table comes home, or is spread further: it runs where there are rows.
 /// </summary>
 /// <param name="estimateRows">Rows of a space, roughly, wherever they are.</param>
 /// <param name="allKnow">True for a feature that all members have; asked only for statements over spread tables.</param>
@@ -51,6 +52,8 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
+        // Its fragment would cost a round trip for each outer row, as that of a window would. Its scan may get a probe instead.
+        DistinctOnNode when Probes.MayProbe => null,
         AggregateNode or DistinctNode or DistinctOnNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
@@ -86,13 +89,15 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        _ when !KnowDefinitions => null,
+        _ when !KnowDefinitions || (Probes.MayProbe && Source(node) is WindowNode) => null,
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
                 ? FragmentQuery.OfScan(scan, catalog, allKnow)
                 : null,
-        _ => IsCompound(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows) : null,
+        _ => IsCompound(node) && !atHome.Contains(JoinOf(node))
+            ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows)
+            : null,
     };
 
     /// <summary>A query whose conditions are all answered elsewhere, with the outputs of a projection over its rows, or the rows as they are.</summary>

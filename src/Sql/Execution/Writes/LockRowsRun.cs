@@ -13,8 +13,8 @@ internal sealed record LockRowsShape(
 {
     public required RowLockMode Mode { get; init; }
 
-    /// <summary>True when a LIMIT may keep further rows from the input.</summary>
-    public bool IsLimited => Input.Node is Plans.LimitNode or Plans.TopNNode;
+    /// <inheritdoc cref="Plans.LockRowsNode.IsLimited"/>
+    public required bool IsLimited { get; init; }
 }
 
 /// <summary>FOR UPDATE and FOR SHARE: all rows are found and locked before the first is given.</summary>

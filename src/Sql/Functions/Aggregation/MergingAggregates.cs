@@ -9,7 +9,8 @@ internal sealed record MergedAggregate(IReadOnlyList<(string Name, SqlType Type)
 /// <summary>Which aggregates can be computed in parts with exactly the same result. Sums of floating point numbers cannot: they depend on the order.</summary>
 internal static class MergingAggregates
 {
-    private static readonly FunctionDef Counts = Aggregates.Define("count", [SqlType.Int8], SqlType.Int8, (_, _, _) => new PartialCountState());
+    private static readonly FunctionDef Counts =
+        Aggregates.Define("count", [SqlType.Int8], SqlType.Int8, (_, _, _) => new PartialCountState());
 
     private static readonly FunctionDef Sums =
         Aggregates.Define("sum", [SqlType.Int8], SqlType.Int8, (_, _, _) => new IntSumState(asNumeric: false));

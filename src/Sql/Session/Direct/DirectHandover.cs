@@ -114,7 +114,7 @@ public sealed class DirectHandover
         return prepared.Told;
     }
 
-    /// <summary>Prepares a statement that the client has parsed at another instance. After a failure, Bind and Describe try again.</summary>
+    /// <summary>Prepares a statement that was parsed at another instance. After a failure, Bind and Describe try again.</summary>
     /// <param name="told">The types that the statement keeps; null when they are not fixed.</param>
     public void ReplaceStatement(string name, DirectText text, ToldTypes? told)
     {

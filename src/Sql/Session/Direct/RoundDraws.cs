@@ -100,7 +100,7 @@ internal sealed class RoundDraws(EvaluationContext evaluation)
     /// <param name="isRepeated">The round was taken back, so its repetition also gets the values that it has not reached.</param>
     public DrawnValue[] ForReply(bool isRepeated) => !isRepeated ? [.. Drawn]
         : !HasOwn ? []
-        : [.. key is { } unused ? [unused] : (DrawnValue[])[], .. Drawn, .. many.Values.Select(own => own.Left).Where(left => left.Count > 0)];
+        : [.. Drawn.Prepend(key ?? default).Concat(many.Values.Select(own => own.Left)).Where(run => run.Count > 0)];
 
     /// <summary>Drops unused values. A statement may have waited for a lock since, and would store them after higher ones.</summary>
     /// <param name="calls">The sequence of each call.</param>

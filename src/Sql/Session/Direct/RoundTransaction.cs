@@ -223,7 +223,8 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     /// <summary>Forgets the round and the block.</summary>
     public void Clear()
     {
-        (terms, means, part, storage, elsewhere, Block, taken, Notifications) = (RoundTerms.None, default, null, null, null, null, null, []);
+        (terms, means) = (RoundTerms.None, default);
+        (part, storage, elsewhere, Block, taken, Notifications) = (null, null, null, null, null, []);
         commits = isGivenUp = undoesEarlierRounds = isKept = HasRows = HasCommittedWrites = false;
     }
 

@@ -84,7 +84,8 @@ public sealed class BulkDrawTests(DirectCluster cluster) : IAsyncLifetime
     public async Task Lastval_follows_the_order_of_the_columns_although_the_key_is_drawn_first()
     {
         string t = await cluster.TableAsync(), insert = $"INSERT INTO {t}_k (n) VALUES (1)";
-        await cluster.AtHomeAsync($"CREATE TABLE {t}_k (n int, no bigserial, id bigserial PRIMARY KEY); SELECT setval('{t}_k_no_seq', 1000000)");
+        await cluster.AtHomeAsync(
+            $"CREATE TABLE {t}_k (n int, no bigserial, id bigserial PRIMARY KEY); SELECT setval('{t}_k_no_seq', 1000000)");
         await cluster.UntilMovedAsync($"{t}_k");
 
         Assert.Equal("no row|True|", await cluster.UntilAllDirectAsync("i3", "SELECT 1", [insert, "SELECT lastval() < 1000000"]));

@@ -5,7 +5,7 @@ using static Picodata.EndToEnd.Cluster.RawRounds;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>All clients of an instance share its stream to an owner. What one of them cannot fit into a frame must not end that stream.</summary>
+/// <summary>All clients of an instance share its stream to an owner. A round that exceeds a frame must not end it.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class OversizedMessageTests(DirectCluster cluster)

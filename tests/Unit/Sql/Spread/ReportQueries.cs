@@ -89,7 +89,8 @@ internal sealed class ReportQueries(Random random)
 
     private string NotIn()
     {
-        string listed = Pick("k from a", "v from w", "nullif(v, 1) from w", "k from c", "id from c", "k from w where v > 9", "k from loose");
+        string listed =
+            Pick("k from a", "v from w", "nullif(v, 1) from w", "k from c", "id from c", "k from w where v > 9", "k from loose");
         return $"select k, n from {Source()} t where {Pick("k", "k", "v", "n")} not in (select {listed})";
     }
 

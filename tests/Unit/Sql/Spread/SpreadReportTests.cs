@@ -11,7 +11,7 @@ public sealed class SpreadReportTests
     [
         ("select k, id, row_number() over (partition by k order by a % 3) from t", "row_number() OVER (PARTITION BY "),
         ("select * from (select id, rank() over (partition by k order by a desc) r from t) q where r <= 2", " WHERE (t2.\"c"),
-        ("select k, array_agg(id) over (partition by k) from (select * from t where a > 9 order by a desc) q", "array_agg("),
+        ("select k, lead(id) over (partition by k) from (select * from t where a > 9 order by a desc) q", "lead("),
         ("select id, lag(id) over (partition by a % 5) from t where v <> 'v9'", " ORDER BY "),
         ("select id, sum(a) filter (where a > 7) over (partition by k order by id rows 2 preceding) from t", "ROWS BETWEEN $"),
         ("select id, lag(v) over (order by a) from t where k = 7", "lag("),
@@ -61,6 +61,48 @@ public sealed class SpreadReportTests
         const string Query = "select max(n) from (select k, count(*) over (partition by k) n from t) q where 100 / (k - 7) <> 12345";
         Assert.Equal("(6)", await twins.RunAsync(Query));
         Assert.Contains("count(*) OVER (", await twins.Spread.LinesAsync("explain (costs off) " + Query), StringComparison.Ordinal);
+    }
+
+    /// <summary>The second row is 23.5 hours after the first, and more than a day later by the clocks of Berlin.</summary>
+    [Fact]
+    public async Task A_range_of_days_follows_the_sessions_time_zone()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create table e (k int, at timestamptz, primary key (k, at)) distributed by (k);
+            insert into e select id, unnest(array['2026-03-28 11:30+01', '2026-03-29 12:00+02']::timestamptz[]) from p
+            """);
+        await twins.SpreadAsync();
+        const string Query =
+            "select max(n) from (select count(*) over (partition by k order by at range interval '1 day' preceding) n from e) q";
+
+        Assert.Equal("(2)", await twins.RunAsync(Query));
+        await twins.RunAsync("set timezone = 'Europe/Berlin'");
+        Assert.Equal("(1)", await twins.RunAsync(Query));
+        Assert.Contains(" RANGE BETWEEN ", await twins.Spread.LinesAsync("explain (costs off) " + Query), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("select row_number() over (order by a desc) n from t where k = p.id")]
+    [InlineData("select distinct on (a % 3) id n from t where k = p.id order by a % 3, id")]
+    public async Task A_correlated_one_needs_no_round_trip_for_each_outer_row(string inner)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        Assert.InRange(await twins.CountCallsAsync($"select sum(n) from p, lateral ({inner}) x"), 1, 25);
+    }
+
+    [Theory]
+    [InlineData("select k, rank() over (partition by k order by v) from parted where n = $1")]
+    [InlineData("select k from parted where n > $1 and v not in (select nullif(id, 0) from g where id = 2)")]
+    public async Task Partitions_that_a_run_rules_out_are_not_read(string sql)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync(ReportQueries.Setup);
+        await twins.SpreadAsync();
+        await twins.RunAsync($"prepare q (int) as {sql}");
+
+        Assert.DoesNotContain("UNION ALL", await twins.Spread.LinesAsync("explain (costs off) execute q (70)"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -114,6 +156,7 @@ public sealed class SpreadReportTests
     private static async Task<string> RowsAsync(SqlClient client, string sql)
     {
         IEnumerable<string> lines = (await client.LinesAsync(sql)).Split('\n');
-        return string.Join(" / ", sql.StartsWith("select distinct", StringComparison.Ordinal) ? lines : lines.Order(StringComparer.Ordinal));
+        bool isOrdered = sql.StartsWith("select distinct", StringComparison.Ordinal);
+        return string.Join(" / ", isOrdered ? lines : lines.Order(StringComparer.Ordinal));
     }
 }

@@ -145,11 +145,12 @@ public sealed class LockTests
         [
             ("select k, v from t order by k limit 1 for update", "(1,0)"),
             ("select k, v from t order by v, k limit 2 for share", "(1,0) (2,0)"),
+            ("select t.k from t join t o using (k) order by t.k limit 1 for update of t", "(1)"),
             ("select k from t where k < 5 order by k for update", "(1) (2) (3) (4)"),
             ("update t set v = 7 where k = (select k from t order by k limit 1 for update) returning k", "(1)"),
             ("with u as (update t set v = v + 1 returning k) select count(*) from u", "(9)"),
-            ("with u as (update t set v = 1 where k = 1 returning k), w as (update t set v = 1 where k = 2 returning k) table u union all table w",
-                "(1) (2)"),
+            ("with u as (update t set v = 1 where k = 1 returning k), w as (update t set v = 1 where k = 2 returning k) "
+                + "table u union all table w", "(1) (2)"),
             ("with d as (delete from t returning k) select count(*) from d", "(9)"),
         ];
         foreach ((string sql, string rows) in waiters)
