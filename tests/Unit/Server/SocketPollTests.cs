@@ -185,8 +185,9 @@ public sealed class SocketPollTests : IAsyncLifetime
         }
     }
 
+    /// <summary>The test runner may begin a test on the polling thread on which the previous one has ended.</summary>
     [Fact]
-    public void Frames_of_other_threads_leave_at_once()
+    public Task Frames_of_other_threads_leave_at_once() => Task.Run(() =>
     {
         var line = new NotedWrites();
         var frames = new DirectFrames(line);
@@ -195,7 +196,7 @@ public sealed class SocketPollTests : IAsyncLifetime
         frames.SendSoon();
 
         Assert.True(line.First.IsCompleted);
-    }
+    });
 
     /// <summary>As a session that runs into something that waits, on the thread that told it of its bytes.</summary>
     private static async Task HoldAsync(PipeReader input, TaskCompletionSource holds, ManualResetEventSlim release)
