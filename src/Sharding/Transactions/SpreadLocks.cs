@@ -44,23 +44,15 @@ internal sealed class SpreadLocks(
         SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples,
         bool deletes)
     {
+        var batch = new LockBatch(local, table.SpaceId, keys, mode, deletes ? LockPurpose.Delete : LockPurpose.Found);
+        tuples = batch.Tuples;
         if (mode < RowLockMode.NoKeyUpdate && !Client.LocksAtOwners())
         {
-            return LockEach(table, keys, mode, out tuples);
+            return LockMissing(table, keys, batch);
         }
 
-        var batch = new LockBatch(local, table.SpaceId, keys, mode, deletes ? LockPurpose.Delete : LockPurpose.Found);
         WriteResult result = batch.Run(Client, router.ForBatch(table, isTuple: false, batch.Locking), Cancel);
-        for (int i = 0; i < keys.Count && result.Outcome == WriteOutcome.Done; i++)
-        {
-            if (batch.Tuples[i].IsEmpty)
-            {
-                result = Lock(table, keys[i].Span, batch.Locking, waits: true, out ReadOnlySpan<byte> tuple);
-                batch.Tuples[i] = tuple.ToArray();
-            }
-        }
-
-        tuples = batch.Tuples;
+        result = result.Outcome == WriteOutcome.Done ? LockMissing(table, keys, batch) : result;
         LockedRows? locked = result.Outcome == WriteOutcome.Done ? new LockedRows(local, table.SpaceId, [.. keys], tuples) : null;
         if (deletes)
         {
@@ -110,18 +102,19 @@ internal sealed class SpreadLocks(
         }
     }
 
-    private WriteResult LockEach(
-        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+    /// <summary>Locks and fetches, one by one, the rows that a batch does not have.</summary>
+    private WriteResult LockMissing(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, LockBatch batch)
     {
-        var found = new ReadOnlyMemory<byte>[keys.Count];
         WriteResult result = default;
-        for (int i = 0; i < found.Length && result.Outcome == WriteOutcome.Done; i++)
+        for (int i = 0; i < keys.Count && result.Outcome == WriteOutcome.Done; i++)
         {
-            result = Lock(table, keys[i].Span, new RowLocking(mode, AsFound: true), waits: true, out ReadOnlySpan<byte> tuple);
-            found[i] = tuple.ToArray();
+            if (batch.Tuples[i].IsEmpty)
+            {
+                result = Lock(table, keys[i].Span, batch.Locking, waits: true, out ReadOnlySpan<byte> tuple);
+                batch.Tuples[i] = tuple.ToArray();
+            }
         }
 
-        tuples = found;
         return result;
     }
 }

@@ -93,11 +93,21 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         return types;
     }
 
+    /// <summary>Throws 54000 as soon as the row is too long for a message, so that it cannot exhaust the memory.</summary>
     public static void WriteRow(ReadOnlySpan<Datum> row, ReadOnlySpan<SqlType> types, MsgPackWriter output)
     {
+        const int MostBytes = 256 << 20;
+        int start = output.Length;
         output.WriteArrayHead(types.Length);
         for (int i = 0; i < types.Length; i++)
         {
+            if (output.Length - start > MostBytes)
+            {
+                throw new DbException(
+                    SqlStates.ProgramLimitExceeded, $"a row is too long for a message between replicasets (at most {MostBytes} bytes)",
+                    hint: "use fewer large values in one row of the result, or in the statement's conditions");
+            }
+
             if (!IsBinary(types[i]))
             {
                 ColumnCodec.For(types[i]).WriteExact(row[i], output);

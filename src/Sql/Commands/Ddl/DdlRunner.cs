@@ -105,8 +105,8 @@ internal sealed class DdlRunner(
     }
 
     /// <summary>
-    /// Returns the tag. An earlier attempt has deleted the maps of these tables, so their rows are lost unless this one removes them.
-    /// Its names may have come to mean other tables meanwhile.
+    /// Returns the tag. An earlier attempt may have deleted the maps of these tables without fetching their rows, so this one has to
+    /// remove these. Its names may have come to mean other tables meanwhile.
     /// </summary>
     private static string RequireEmptied(SpreadTable[] forgotten, DdlContext context, string tag) =>
         forgotten.FirstOrDefault(table => !context.Locks.Emptied.Contains(table.SpaceId)) is { } kept

@@ -74,7 +74,7 @@ internal sealed partial class FragmentFrom
         BoundExpression[] key = [.. node.PartitionBy.Select(rows.Over)];
         if (rows.OnlyKey is not null || rows.HasWholeGroups(key))
         {
-            return PlacedWindows.Of(node, rows, text, sortsInput: input is not WindowNode && !rows.IsJoin);
+            return PlacedWindows.Of(node, rows, text, sortsInput: input is not WindowNode);
         }
 
         double count = input.Estimate.Rows;

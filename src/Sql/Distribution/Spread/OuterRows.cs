@@ -36,6 +36,10 @@ internal sealed class OuterRows(Func<uint, bool> isSpread)
     public bool Serves(BoundExpression expression) =>
         ExpressionRewriter.Any(expression, part => part is SubPlanExpression inner && HasProbe(inner.Plan, inner.Bindings));
 
+    /// <summary>True when a probe can serve a part of a plan.</summary>
+    public bool HasProbe(PlanNode node, IReadOnlyList<OuterBinding> bindings) => bindings.Count > 0
+        && (ProbeOf(Core.StackGuard.Checked(node), bindings) is not null || node.Children.Any(child => HasProbe(child, bindings)));
+
     /// <summary>Marks the input if a probe needs it.</summary>
     public PlanNode Mark(PlanNode input) => window is null || input is PointGetNode or OneRowNode ? input : input with { Window = window };
 
@@ -44,7 +48,4 @@ internal sealed class OuterRows(Func<uint, bool> isSpread)
 
     private static bool Has(IEnumerable<BoundExpression> all, Func<BoundExpression, bool> test) =>
         all.Any(expression => ExpressionRewriter.Any(expression, test));
-
-    private bool HasProbe(PlanNode node, IReadOnlyList<OuterBinding> bindings) => bindings.Count > 0
-        && (ProbeOf(Core.StackGuard.Checked(node), bindings) is not null || node.Children.Any(child => HasProbe(child, bindings)));
 }

@@ -10,7 +10,7 @@ internal static class PlacedWindows
 
     /// <summary>Returns null when the places cannot compute some call.</summary>
     /// <param name="rows">The input of the node's sort.</param>
-    /// <param name="sortsInput">The sort is stable, so the order of its input decides between peers. True asks for that order.</param>
+    /// <param name="sortsInput">The sort is stable, so the order of its input decides between peers. False if the rows come in it.</param>
     public static PlacedRows? Of(WindowNode node, PlacedRows rows, FragmentText text, bool sortsInput)
     {
         if ((sortsInput && rows.Order.Count > 0 ? Nest(rows, text, isSorted: true) : rows) is not { } input)

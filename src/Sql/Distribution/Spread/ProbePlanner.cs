@@ -12,8 +12,8 @@ internal sealed class ProbePlanner(Func<uint, bool> isSpread, Func<PlanNode, boo
     /// <summary>What sets the cells of the correlated plan that is being rewritten; null outside of one.</summary>
     private (OuterRows Rows, IReadOnlyList<OuterBinding> Bindings)? outer;
 
-    /// <summary>True inside a correlated plan whose outer rows are read ahead.</summary>
-    public bool MayProbe => outer is not null;
+    /// <summary>True when the node is part of a correlated plan, and a probe can serve a scan below it.</summary>
+    public bool MayProbe(PlanNode node) => outer is var (_, bindings) && new OuterRows(isSpread).HasProbe(node, bindings);
 
     /// <summary>Returns null unless the node is part of a correlated plan, and a probe can serve it.</summary>
     public PlanNode? Probed(PlanNode node, bool isOrdered) => outer is var (rows, bindings) && rows.ProbeOf(node, bindings) is { } probe

@@ -53,7 +53,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
         // Its fragment would cost a round trip for each outer row, as that of a window would. Its scan may get a probe instead.
-        DistinctOnNode when Probes.MayProbe => null,
+        DistinctOnNode when Probes.MayProbe(node) => null,
         AggregateNode or DistinctNode or DistinctOnNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
@@ -89,7 +89,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        _ when !KnowDefinitions || (Probes.MayProbe && Source(node) is WindowNode) => null,
+        _ when !KnowDefinitions || (Source(node) is WindowNode && Probes.MayProbe(node)) => null,
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)

@@ -25,12 +25,13 @@ public sealed class WideRowTests(DirectCluster cluster)
         }
 
         await RunAsync(bystander, $"SET direct_statements = off; BEGIN; UPDATE {t} SET n = 7 WHERE id = {cluster.Keys[0]}");
-        string columns = string.Join(", ", Enumerable.Repeat("body", 20));
+        string Copies(int count) => $"SELECT {string.Join(", ", Enumerable.Repeat("body", count))} FROM {wide} WHERE i = 1";
         string terms = string.Join(" OR ", Enumerable.Range(1, 20).Select(i => $"strpos(body, $1) = {i}"));
         await using var search = new NpgsqlCommand($"SELECT count(*) FROM {wide} WHERE {terms}", client);
         search.Parameters.Add(new NpgsqlParameter { Value = new string('y', 14_000_000) });
 
-        Assert.Equal("54000", await StateOfAsync(client, $"SELECT {columns} FROM {wide} WHERE i = 1"));
+        Assert.Equal("54000", await StateOfAsync(client, Copies(20)));
+        Assert.Equal("54000", await StateOfAsync(client, Copies(160)));
         Assert.Equal("54000", (await Assert.ThrowsAsync<PostgresException>(search.ExecuteScalarAsync)).SqlState);
         const string Length = "RETURNING length(body) n) SELECT sum(n)::int FROM gone";
         Assert.Equal(20 * 14_000_000, await RunAsync(client, $"WITH gone AS (DELETE FROM {wide} {Length}"));
