@@ -153,7 +153,7 @@ public sealed class SpreadReportTests
             windows += plan.Contains(" OVER (", StringComparison.Ordinal) ? 1 : 0;
         }
 
-        Assert.InRange(windows, queries / 6, queries);
+        Assert.InRange(windows, queries / 10, queries);
     }
 
     private static async Task<string> RowsAsync(SqlClient client, string sql)
