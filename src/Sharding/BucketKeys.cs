@@ -147,6 +147,10 @@ internal sealed class BucketKeys
             Volatile.Write(ref keys[bucket], null);
     }
 
+    /// <summary>The error of a move whose keys may be incomplete.</summary>
+    public static DbException Outdated() => new(
+        SqlStates.LockNotAvailable, "the table was changed while the rebalancer was scanning it", hint: "the rebalancer will scan it again");
+
     /// <summary>Writes the primary key of a row.</summary>
     public static void WriteKey(MsgPackWriter output, SpreadTable table, ReadOnlySpan<byte> row)
     {

@@ -49,7 +49,7 @@ public sealed partial class Coordinator
         await moving.Turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (!IsSpread(table.SpaceId))
+            if (Maps.FindNow(Database, table.SpaceId) is null)
                 await SpreadAsync(table, cancel).ConfigureAwait(false);
             BucketKeys found = keys is { } known && known.Covers(table, buckets) ? known : await FindAsync(table, buckets, next, cancel).ConfigureAwait(false);
             TimeSpan keptOut = default;
@@ -162,6 +162,10 @@ public sealed partial class Coordinator
             {
                 await moving.LockAsync(writers, table.SpaceId, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
 
+                // The writers of a table without a map may note nothing. A later deletion of the map ends the list.
+                if (!writers.TryGetLatest(SystemSpaces.Schema, table.KeyOfMap.Span, out _))
+                    throw BucketKeys.Outdated();
+
                 // Only the home notes new rows, so the sources must leave the writes of these buckets to it.
                 found.KeepUntilEnd(Leases.ClaimBuckets(table.SpaceId, Maps.Newest(writers, table), found.Buckets));
             }
@@ -182,7 +186,8 @@ public sealed partial class Coordinator
     private void LetGo() => Interlocked.Exchange(ref keys, null)?.End();
 
     /// <summary>
-    /// Gives a table its first map, by which all rows are at home as before. Nobody may hold any lock on it at that moment: who has found that the table is not spread reads at home alone.
+    /// Gives a map to a table that has none, because it is new or DDL has deleted it. By that map all rows are at the home as before.
+    /// Nobody may hold any lock on the table at that moment: who has found no map reads and writes at the home alone.
     /// </summary>
     private Task<long> SpreadAsync(SpreadTable table, CancellationToken cancel) => ChangeAsync(
         table,

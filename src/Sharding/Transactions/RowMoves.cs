@@ -93,9 +93,7 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         SpreadTable table = found.Table;
         if (found.IsOver)
         {
-            throw new DbException(
-                SqlStates.LockNotAvailable, "the table was changed while the rebalancer was scanning it",
-                hint: "the rebalancer will scan it again");
+            throw BucketKeys.Outdated();
         }
 
         ShardMap map = coordinator.Maps.Newest(home, table);

@@ -13,8 +13,10 @@ internal interface ISpreadStatements
     /// <summary>Takes the snapshot of REPEATABLE READ on all replicasets. Call it before a command looks at the catalog.</summary>
     ValueTask FixMomentAsync();
 
-    /// <summary>Moves all rows of a table to the home, in place of the open statement. Returns what to wait for before a retry.</summary>
-    ValueTask<Task> BringHomeAsync(SpreadTable table, bool dropsRows);
+    /// <summary>Moves all rows of a table to the home, in place of the open statement.</summary>
+    /// <param name="dropsRows">The caller's statement removes all rows, so the other replicasets may drop theirs instead.</param>
+    /// <returns>What the caller must wait for before it runs its statement again, and whether rows were dropped.</returns>
+    ValueTask<(Task Wait, bool HasDropped)> BringHomeAsync(SpreadTable table, bool dropsRows);
 
     /// <summary>True when the transaction may find rows of the table on other replicasets.</summary>
     bool IsSpread(IShards shards, TableDef table);

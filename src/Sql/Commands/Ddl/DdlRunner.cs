@@ -77,8 +77,8 @@ internal sealed class DdlRunner(
             transaction.ForgetCatalog();
             if (elsewhere is not null)
             {
-                wait = await spread.BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
-                forgotten = elsewhere.DropsRows && wait == Task.CompletedTask ? [.. forgotten, elsewhere.Table] : forgotten;
+                (wait, bool hasDropped) = await spread.BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
+                forgotten = hasDropped ? [.. forgotten, elsewhere.Table] : forgotten;
             }
             else if (unclaimed is not null)
             {

@@ -87,12 +87,10 @@ internal sealed class SpreadStatements(
         Transaction current = transaction.Storage!;
         if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table)) is { } made)
         {
-            return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
+            return (await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false)).Wait;
         }
 
-        // The views still have a dropped table. But after its own DDL, a transaction would look for the table's map in vain.
-        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table => IsAltered(current, table)
-            && !current.DefinitionsOf(table.SpaceId).Any() && (transaction.HasDdl || !IsNew(table)) && !HasBroughtHome(current, table)))
+        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table => IsOutdated(current, table)))
         {
             throw new DbException(
                 SqlStates.SerializationFailure, "a table was changed since the transaction began to read",
@@ -104,7 +102,7 @@ internal sealed class SpreadStatements(
             spread = Array.FindAll(spread, table => HasMap(current, table.SpaceId));
             if (FindUnfit(current, spread, suffices) is { } changed)
             {
-                return await BringHomeAsync(changed, dropsRows: false).ConfigureAwait(false);
+                return (await BringHomeAsync(changed, dropsRows: false).ConfigureAwait(false)).Wait;
             }
         }
 
@@ -127,12 +125,7 @@ internal sealed class SpreadStatements(
         return null;
     }
 
-    /// <summary>
-    /// Moves all rows of a table to the home, in a statement that replaces the open one. Returns what the caller must wait for before it
-    /// runs its own statement again.
-    /// </summary>
-    /// <param name="dropsRows">The caller's statement removes all rows, so they need not move: the other replicasets drop them.</param>
-    public async ValueTask<Task> BringHomeAsync(SpreadTable table, bool dropsRows)
+    public async ValueTask<(Task Wait, bool HasDropped)> BringHomeAsync(SpreadTable table, bool dropsRows)
     {
         transaction.RollbackStatement();
         Transaction current = frame.BeginStatement();
@@ -140,13 +133,13 @@ internal sealed class SpreadStatements(
         if (locked.Outcome == WriteOutcome.MustWait)
         {
             transaction.RollbackStatement();
-            return locked.Wait!;
+            return (locked.Wait!, false);
         }
 
         if (!HasMap(current, table.SpaceId))
         {
             transaction.EndStatement();
-            return Task.CompletedTask;
+            return (Task.CompletedTask, false);
         }
 
         if (IsNew(table))
@@ -154,7 +147,7 @@ internal sealed class SpreadStatements(
             SystemWriter.Check(current.Delete(SystemSpaces.Schema, MapKey(table.SpaceId).Span));
             transaction.EndStatement();
             transaction.MarkDdl();
-            return Task.CompletedTask;
+            return (Task.CompletedTask, false);
         }
 
         // After the table lock and this call, no write that could arrive after the change is on its way to another replicaset.
@@ -163,7 +156,8 @@ internal sealed class SpreadStatements(
         await elsewhere.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
         transaction.WaitsForOwners = true;
         await threads.Reach;
-        if (dropsRows && !elsewhere.HasWrites)
+        bool drops = dropsRows && !elsewhere.HasWrites;
+        if (drops)
         {
             elsewhere.Forget(table);
         }
@@ -174,7 +168,7 @@ internal sealed class SpreadStatements(
 
         transaction.EndStatement();
         transaction.MarkDdl();
-        return Task.CompletedTask;
+        return (Task.CompletedTask, drops);
     }
 
     /// <summary>True when the open statement can lock rows of a bucket without the coordinator. It holds the table's Write lock.</summary>
@@ -293,6 +287,14 @@ internal sealed class SpreadStatements(
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>
         !ReferenceEquals(current.Schema.Space(table.SpaceId), CommittedSpace(table.SpaceId));
+
+    /// <summary>
+    /// True when another transaction has changed a table since the snapshot, so that its rows cannot be found. The views still have a
+    /// dropped table and a deleted map. But after its own DDL, a transaction goes by the newest map.
+    /// </summary>
+    private bool IsOutdated(Transaction current, SpreadTable table) => !HasBroughtHome(current, table)
+        && ((transaction.HasDdl && !HasMap(current, table.SpaceId))
+            || (IsAltered(current, table) && !current.DefinitionsOf(table.SpaceId).Any() && (transaction.HasDdl || !IsNew(table))));
 
     /// <summary>Neither the view, with the transaction's own writes, nor the newest state has a map of the table.</summary>
     private bool HasBroughtHome(Transaction current, SpreadTable table) => transaction.HasDdl && !HasMap(current, table.SpaceId)
