@@ -34,6 +34,9 @@ internal sealed class PlaceCursor : IndexCursor
     /// <summary>The owner has a <see cref="Sql.HeldCursor"/>. Its row is not one of the statement's.</summary>
     public bool IsHeld { get; init; }
 
+    /// <summary>The statement's open cursors. A closed one leaves them, so that its last page can be freed.</summary>
+    public HashSet<PlaceCursor>? Among { get; init; }
+
     public override ReadOnlySpan<byte> Current => page.Span[start..end];
 
     public override bool MoveNext()
@@ -64,6 +67,7 @@ internal sealed class PlaceCursor : IndexCursor
         Stop();
         if (place.Statement != statement)
             return; // it went with its statement
+        Among?.Remove(this);
         if (coming is { } unread)
             place.Send(branch => EndAsync(branch, unread));
         else if (scan is not 0 and var rest)

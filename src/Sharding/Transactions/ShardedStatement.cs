@@ -28,7 +28,7 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     public Dictionary<(uint SpaceId, uint IndexId), int[]?> KeyPositions => field ??= [];
 
     /// <summary>What owners compute for it. They stop when it ends.</summary>
-    public List<PlaceCursor> Fragments { get; } = [];
+    public HashSet<PlaceCursor> Fragments { get; } = [];
 
     /// <inheritdoc cref="IShardedTransaction.Unsent"/>
     public List<IUnsentRows> Unsent { get; } = [];

@@ -177,6 +177,7 @@ internal sealed class SpreadReads(
         var cursor = new PlaceCursor(place, (branch, unwanted) => branch.RunAsync(fragment, unwanted), meter, Statement.Cancel)
         {
             IsHeld = isHeld,
+            Among = Statement.Fragments,
         };
         Statement.Fragments.Add(cursor);
         return cursor;

@@ -89,7 +89,11 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
         }
 
         Statement.IsRunning = false;
-        Statement.Fragments.ForEach(fragment => fragment.Stop());
+        foreach (PlaceCursor fragment in Statement.Fragments)
+        {
+            fragment.Stop();
+        }
+
         Statement.Fragments.Clear();
         Statement.Unsent.Clear();
         foreach (Place place in places.Values)

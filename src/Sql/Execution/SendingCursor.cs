@@ -83,8 +83,7 @@ internal sealed class SendingCursor(
         }
 
         outbox.Finish();
-        outboxes.Add(output.Outbox, outbox);
-        return true;
+        return outboxes.TryAdd(output.Outbox, outbox);
     }
 
     /// <summary>The owner of the key's bucket: a table that is distributed by an equal key has its row there.</summary>

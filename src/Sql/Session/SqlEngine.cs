@@ -40,7 +40,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Sessions = new SessionRegistry(committed, options.ClientMemory, ids, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
         Statistics = new StatisticsCache(database, options.Shards, options.Sizes is { } sizes ? new(database, sizes) : null);
-        Fragments = new FragmentRunner(database, options, committed, Parameters, time, Statistics.Of, planBudget);
+        Fragments = new FragmentRunner(database, options, committed, Parameters, time, Statistics.Of, planBudget, random);
         Quota = new ThreadQuota(options.MostThreads);
     }
 

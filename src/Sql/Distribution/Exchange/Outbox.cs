@@ -12,8 +12,8 @@ public sealed class Outbox : IDisposable
 
     private readonly CancellationTokenSource released = new();
     private readonly StatementMemory memory;
-    private readonly MsgPackWriter[] open;
     private readonly List<byte[]>[] pages;
+    private MsgPackWriter[] open;
 
     /// <param name="receivers">1 when all places get the same rows.</param>
     /// <param name="memory">Its own.</param>
@@ -67,6 +67,8 @@ public sealed class Outbox : IDisposable
                 EndPage(receiver);
             }
         }
+
+        open = []; // No limit counts these buffers.
     }
 
     private void EndPage(int receiver)

@@ -13,14 +13,14 @@ namespace Picodata.Sql;
 /// <summary>Plans and runs fragments of statements on this instance's rows, for a coordinator on any instance. Thread-safe.</summary>
 internal sealed class FragmentRunner(
     Database database, SqlEngineOptions options, CommittedCatalog committed, EngineParameters parameters, TimeProvider time,
-    Func<TableDef, TableStatistics> statisticsOf, PlanBudget budget) : ILocalFragments, IBudgetedCache
+    Func<TableDef, TableStatistics> statisticsOf, PlanBudget budget, Random random) : ILocalFragments, IBudgetedCache
 {
     private const int MostFragments = 1000;
 
     private readonly ConcurrentDictionary<string, FragmentPlan> fragments = new(StringComparer.Ordinal);
 
     /// <summary>The rows that wait here for other replicasets.</summary>
-    public Outboxes Outboxes { get; } = new(options.ClientMemory);
+    public Outboxes Outboxes { get; } = new(options.ClientMemory, random.NextInt64(1L << 62));
 
     /// <inheritdoc/>
     public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) =>
