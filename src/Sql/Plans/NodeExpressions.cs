@@ -1,3 +1,6 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+
 namespace Picodata.Sql.Plans;
 
 /// <summary>Lists the expressions that one node of a plan computes, without those of its children.</summary>
@@ -35,6 +38,22 @@ internal static class NodeExpressions
         MergeNode merge => [.. merge.Clauses.SelectMany(Of), .. OfWrite(merge)],
         _ => null,
     };
+
+    /// <summary>True when the node, or anything below it, calls a volatile function.</summary>
+    public static bool IsVolatile(PlanNode node)
+    {
+        IEnumerable<ResolvedFunction?> sets = StackGuard.Checked(node) switch
+        {
+            FunctionScanNode scan => scan.Functions.Select(function => function.SetReturning),
+            ProjectSetNode project => project.Items.Select(item => item.Function),
+            _ => [],
+        };
+        return sets.Any(function => function?.Volatility == Volatility.Volatile) || node.Children.Any(IsVolatile)
+            || (Of(node) ?? []).OfType<BoundExpression>().Any(expression => ExpressionRewriter.Any(expression, IsVolatilePart));
+    }
+
+    private static bool IsVolatilePart(BoundExpression part) =>
+        part is BoundCall { Function.Volatility: Volatility.Volatile } || (part is SubPlanExpression inner && IsVolatile(inner.Plan));
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);
 

@@ -109,7 +109,7 @@ internal sealed partial class FragmentFrom
         }
 
         // a row that is given when nothing matches it must not be at several places
-        if (pairs.Count > 0 && join.Kind is not (JoinKind.Full or JoinKind.Right))
+        if (pairs.Count > 0 && join.Kind is not JoinKind.Full)
         {
             yield return new Route(MovesLeft: false, MovesRight: true, [], rights * RowsOfBroadcast);
         }
@@ -163,6 +163,8 @@ internal sealed partial class FragmentFrom
             return null;
         }
 
+        // A place would test a computed key below its own joins, on rows that these exclude and that may make it fail.
+        nulls = nulls == NullKeys.Dropped && !Array.TrueForAll(key, Conditions.CannotFail) ? NullKeys.Kept : nulls;
         int[] places = [.. key.Select(part => values.IndexOf(part))];
         IEnumerable<string> notNull = nulls == NullKeys.Dropped ? places.Select(place => $"{written[place]} IS NOT NULL") : [];
         var relation = new ExchangedRelation(sent.Count, [.. values.Select((value, i) => new ExchangedColumn($"c{i}", value.Type))], 0);

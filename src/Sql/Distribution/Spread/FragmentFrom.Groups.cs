@@ -66,7 +66,7 @@ internal sealed partial class FragmentFrom
     private PlacedRows? Window(WindowNode node)
     {
         PlanNode input = node.PartitionBy.Count + node.OrderBy.Count == 0 ? node.Input : ((SortNode)node.Input).Input;
-        if (PartitionUnion.LosesPruning(input) || Of(input) is not { } rows)
+        if (Of(input) is not { } rows)
         {
             return null;
         }

@@ -69,7 +69,10 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             // behind a policy that is asked at home, so is everything
             if (!isGuardedAtHome && text.Of(PlacedRows.Over(term, row)) is { } condition)
             {
-                conditions.Add(condition);
+                // A place's planner would give a term without columns to the first table of a join, but a policy must guard its own.
+                bool isLoose = scan.Table.RowSecurity.IsEnabled && !ExpressionRewriter.Any(term, part => part is BoundSlot);
+                BoundColumn neverNull = Column(range, scan.Table.PrimaryIndex!.Parts[0].Ordinal);
+                conditions.Add(isLoose ? $"({condition} OR {text.Column(neverNull)} IS NULL)" : condition);
             }
             else
             {
@@ -197,24 +200,13 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     private PlacedRows? Join(Joint join)
     {
         Marks mark = Mark();
-        if (Of(join.Left) is { } left && Of(join.Right) is { } right && (Combine(join, left, right) ?? Exchange(join, left, right)) is { } together)
+        if (Of(join.Left) is { } left && JoinTo(left, join) is { } joined)
         {
-            return together;
+            return joined;
         }
 
         BackTo(mark);
-        if (!join.MayBring)
-        {
-            return null;
-        }
-
-        if (MayBringRight(join) && Of(join.Left) is { } stays && Bring(join.Right) is { } comes && Combine(join, stays, comes) is { } there)
-        {
-            return there;
-        }
-
-        BackTo(mark);
-        if (MayBringLeft(join) && Bring(join.Left) is { } first && Of(join.Right) is { } second && Combine(join, first, second) is { } turned)
+        if (join.MayBring && MayBringLeft(join) && Bring(join.Left) is { } first && Of(join.Right) is { } second && Combine(join, first, second) is { } turned)
         {
             return turned;
         }
@@ -223,9 +215,22 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         return null;
     }
 
+    /// <summary>The left side is written once for all ways. Otherwise each join of a chain would double the time of planning.</summary>
+    private PlacedRows? JoinTo(PlacedRows left, Joint join)
+    {
+        Marks mark = Mark();
+        if (Of(join.Right) is { } right && (Combine(join, left, right) ?? Exchange(join, left, right)) is { } together)
+        {
+            return together;
+        }
+
+        BackTo(mark);
+        return join.MayBring && MayBringRight(join) && Bring(join.Right) is { } comes ? Combine(join, left, comes) : null;
+    }
+
     /// <summary>One NULL on the right side decides for all places, so that side has to be brought.</summary>
     private PlacedRows? NotIn(HashJoinNode join) =>
-        IsWorthBringing(join.Right, join.Left) && !PartitionUnion.LosesPruning(join.Left) && Of(join.Left) is { } left
+        IsWorthBringing(join.Right, join.Left) && Of(join.Left) is { } left
         && text.HaveAllThisVersion && Bring(join.Right) is { } right
             ? NotInJoins.Write(join, left, right, text)
             : null;
@@ -252,10 +257,11 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     /// <summary>Each place gets them all, so they must be clearly fewer than those that would come home.</summary>
     private static bool IsWorthBringing(PlanNode moved, PlanNode stays) => moved.Estimate.Rows <= MostBrought && moved.Estimate.Rows * 2 <= stays.Estimate.Rows;
 
+    /// <summary>If the rows turn out to be too many, the home computes them again. So they must not have effects.</summary>
     private PlacedRows? Bring(PlanNode node)
     {
         SqlType[] types = [.. node.Columns.Select(column => column.Type)];
-        if (!types.All(text.CanCarry))
+        if (!types.All(text.CanCarry) || NodeExpressions.IsVolatile(node))
         {
             return null;
         }

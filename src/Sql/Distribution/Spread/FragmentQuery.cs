@@ -29,7 +29,7 @@ internal sealed class FragmentQuery
 
     /// <summary>Over joins that each place can make by itself; null when it cannot.</summary>
     /// <param name="leastExchanged">As <see cref="FragmentFrom.LeastExchanged"/>.</param>
-    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Predicate<ClusterFeature> allKnow, Func<uint, bool> isSpread, Func<uint, long> estimateRows, double? leastExchanged = null)
+    public static FragmentQuery? OfCompound(PlanNode join, CatalogSnapshot catalog, Predicate<ClusterFeature> allKnow, Func<uint, bool> isSpread, Func<uint, long> estimateRows, double? leastExchanged = null)
     {
         var text = new FragmentText(catalog, allKnow, isAlone: false);
         var from = new FragmentFrom(text, isSpread, estimateRows) { LeastExchanged = leastExchanged };

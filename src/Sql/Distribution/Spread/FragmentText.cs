@@ -101,6 +101,11 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             return Column(column);
         }
 
+        if (EarlyValues.MayFailInVain(expression))
+        {
+            return null;
+        }
+
         int before = parameters.Count;
         var text = new StringBuilder();
         if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || HaveAllThisVersion) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
@@ -116,7 +121,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
     private static bool IsSameInAllVersions(BoundExpression expression) => !ExpressionRewriter.Any(expression, part =>
         (part.Type.Element ?? part.Type).Kind == DatumKind.Custom
         || part is BoundQuantified or BoundArray or BoundWindowCall or BoundCase { Operand: not null }
-        || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
+        || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !EarlyValues.Include(part)));
 
     /// <summary>A fragment sorts NULL before all values unless it says otherwise.</summary>
     private static string Direction(BoundSortKey key) =>
@@ -153,7 +158,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             BoundExpression wanted = ExpressionRewriter.Rewrite(expression, part => part switch
             {
                 BoundColumn column => new BoundColumn(ranges[relations.FindIndex(relation => relation.Range == column.Range)], column.Column, column.Type),
-                _ when IsValue(part) => new BoundParameter(next++, part.Type),
+                _ when EarlyValues.Include(part) => new BoundParameter(next++, part.Type),
                 _ => null,
             });
             return select.Targets[0].Expression.Equals(wanted);
@@ -164,11 +169,6 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
         }
     }
 
-    /// <summary>The same for all rows, and known at home alone: what the session says of itself, too.</summary>
-    private static bool IsValue(BoundExpression part) =>
-        part is BoundConstant or BoundParameter or BoundExecParameter or BoundField { Record: BoundParameter }
-        || (part is BoundCall { Function.Volatility: Volatility.Stable } && !ExpressionRewriter.Any(part, node => node is BoundColumn or BoundSlot or BoundSubquery or BoundCall { Function.Volatility: Volatility.Volatile }));
-
     private bool Write(BoundExpression expression, StringBuilder text)
     {
         StackGuard.Check();
@@ -177,7 +177,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             case BoundColumn column:
                 text.Append(Column(column));
                 return true;
-            case var value when IsValue(value):
+            case var value when EarlyValues.Include(value):
                 text.Append(Parameter(expression, expression.Type));
                 return CanCarry(expression.Type);
             case BoundComparison { Left: BoundRow { Names: null } left, Right: BoundRow { Names: null } right } rows:

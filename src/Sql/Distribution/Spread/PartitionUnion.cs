@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -8,6 +9,8 @@ internal static class PartitionUnion
 {
     /// <summary>Every place has to parse and plan the text of each partition.</summary>
     private const int MostInputs = 256;
+
+    private static readonly SqlType LimitsType = SqlType.ArrayOf(SqlType.Int8);
 
     /// <summary>Returns null when the places cannot give these rows.</summary>
     /// <param name="rowsOf">Writes one input.</param>
@@ -26,6 +29,7 @@ internal static class PartitionUnion
 
         var inputs = new List<PlacedRows>();
         var queries = new List<string>();
+        string? limits = node.Operands.Count > 0 && text.HaveAllThisVersion ? text.Parameter(Limits(node), LimitsType) : null;
         foreach (PlanNode input in node.Inputs)
         {
             if (rowsOf(input) is not { } rows || Query(rows, text) is not { } query
@@ -35,7 +39,7 @@ internal static class PartitionUnion
             }
 
             inputs.Add(rows);
-            queries.Add(query);
+            queries.Add(limits is null ? query : $"({query} LIMIT ({limits})[{inputs.Count}])");
         }
 
         // The last column is NULL. It stands for a distribution key that the row lacks, or that differs between the partitions.
@@ -52,11 +56,22 @@ internal static class PartitionUnion
         };
     }
 
-    /// <summary>True when a run chooses among the partitions below a node. Their union would read all of them.</summary>
-    public static bool LosesPruning(PlanNode node)
+    /// <summary>The LIMIT of each input, which the coordinator computes for a run. It is 0 where the operands rule a partition out.</summary>
+    private static BoundCall Limits(PartitionScanNode node)
     {
-        StackGuard.Check();
-        return node is PartitionScanNode { Operands.Count: > 0, Inputs.Count: > 1 } || node.Children.Any(LosesPruning);
+        var function = new ResolvedFunction
+        {
+            Definition = new FunctionDef { Name = "partition_limits", Parameters = [], Result = LimitsType, IsStrict = false },
+            ArgumentTypes = [.. node.Operands.Select(operand => operand.Type)],
+            ResultType = LimitsType,
+            Body = (values, _) =>
+            {
+                HashSet<Partition> chosen = [.. node.Pruning.Holders([.. values])];
+                Datum[] limits = [.. node.Holders.Select(holder => chosen.Contains(holder) ? Datum.Null : Datum.Int(0))];
+                return Datum.Array(DatumArray.Of(SqlType.Int8, limits));
+            },
+        };
+        return new BoundCall(function, node.Operands, LimitsType);
     }
 
     private static int[] KeyPositions(PlacedRows rows) => Array.ConvertAll(rows.Keys[0], column => rows.Row.ToList().IndexOf(column));

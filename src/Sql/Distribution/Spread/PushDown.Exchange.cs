@@ -59,7 +59,7 @@ internal sealed partial class PushDown
             DistinctNode distinct => Distinct(distinct),
             TopNNode top => TopN(top),
             _ => null,
-        } ?? (mayChangeOrder ? Join(node, isOrdered && Source(node) is WindowNode) : null);
+        } ?? (mayChangeOrder ? Compound(node, isOrdered && Source(node) is WindowNode) : null);
         tried = null;
         if (plan is not TogetherNode together)
         {
@@ -107,7 +107,7 @@ internal sealed partial class PushDown
     /// <summary>A query with exchanges pays when at most half as many rows come home, or when the home would have to keep very many.</summary>
     /// <param name="top">The node whose rows come home.</param>
     private FragmentQuery? ExchangingQuery(PlanNode node, PlanNode top) =>
-        FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows, LeastExchanged) is { Gain: { } gain } query
+        FragmentQuery.OfCompound(node, catalog, allKnow, isSpread, estimateRows, LeastExchanged) is { Gain: { } gain } query
         && (top.Estimate.Rows * 2 <= gain.Rows || gain.KeptRows >= LeastExchanged * ManyToKeep) && allKnow(ClusterFeature.WorkAtOwners)
             ? query
             : null;

@@ -52,8 +52,6 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
-        // Its fragment would cost a round trip for each outer row, as that of a window would. Its scan may get a probe instead.
-        DistinctOnNode when Probes.MayProbe(node) => null,
         AggregateNode or DistinctNode or DistinctOnNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
@@ -64,7 +62,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         LimitNode { TieKeys: null, Count: not null } limit => Limit(limit),
         ProjectNode { Input: TableScanNode } project => Project(project, isOrdered),
         TableScanNode scan => Scan(scan, isOrdered) ?? Tuples(scan),
-        _ when IsCompound(node) => Join(node, isOrdered) ?? Lifted(node, isOrdered),
+        _ when IsCompound(node) => Compound(node, isOrdered) ?? Lifted(node, isOrdered),
         _ => null,
     } ?? Inputs(node, isOrdered);
 
@@ -81,22 +79,22 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private static bool IsCompound(PlanNode node) => IsJoin(node) || Source(node) is WindowNode;
 
     /// <summary>The join or window that a node stands on.</summary>
-    private static PlanNode JoinOf(PlanNode node)
+    private static PlanNode CoreOf(PlanNode node)
     {
         StackGuard.Check();
-        return node is JoinNode or IndexLookupJoinNode or WindowNode ? node : JoinOf(node.Children[0]);
+        return node is JoinNode or IndexLookupJoinNode or WindowNode ? node : CoreOf(node.Children[0]);
     }
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        _ when !KnowDefinitions || (Source(node) is WindowNode && Probes.MayProbe(node)) => null,
+        _ when !KnowDefinitions => null,
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
                 ? FragmentQuery.OfScan(scan, catalog, allKnow)
                 : null,
-        _ => IsCompound(node) && !atHome.Contains(JoinOf(node))
-            ? FragmentQuery.OfJoin(node, catalog, allKnow, isSpread, estimateRows)
+        _ => IsCompound(node) && !atHome.Contains(CoreOf(node))
+            ? FragmentQuery.OfCompound(node, catalog, allKnow, isSpread, estimateRows)
             : null,
     };
 
@@ -117,14 +115,14 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             return together; // Exchanged looks at its inputs
         }
 
-        PlanNode join = JoinOf(node);
-        atHome.Add(join);
+        PlanNode core = CoreOf(node);
+        atHome.Add(core);
         PlanNode apart = Inputs(node, isOrdered);
-        atHome.Remove(join);
+        atHome.Remove(core);
         return together with { Brought = [.. query.Brought.Select(input => Rewrite(input, true))], Apart = apart };
     }
 
-    private PlanNode? Join(PlanNode node, bool isOrdered)
+    private PlanNode? Compound(PlanNode node, bool isOrdered)
     {
         if (Selection(node) is not { } query || node.Estimate.Rows > MostGrowth * query.Scans.Sum(scan => scan.Estimate.Rows))
         {

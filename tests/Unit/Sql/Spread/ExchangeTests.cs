@@ -1,5 +1,8 @@
 using Picodata.Core;
 using Picodata.Peers;
+using Picodata.Sql;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -48,6 +51,33 @@ public sealed class ExchangeTests : IAsyncLifetime
     [InlineData("select count(*) from a join b on a.id = b.id")]
     [InlineData("select s, count(*) from a group by s order by 2 limit 1")]
     public async Task Nothing_is_exchanged_where_it_does_not_pay(string sql) => Assert.DoesNotContain("Exchange", await AnalyzeAsync(sql));
+
+    [Fact]
+    public async Task A_key_is_not_computed_for_rows_that_an_earlier_join_excludes()
+    {
+        await client.RunAsync("create table ok (id int primary key); insert into ok select generate_series(2, 600)");
+        await places.SpreadAsync();
+        await client.RunAsync("select count(*) from ok");
+        const string Query = "select count(*) from a join ok on ok.id = a.id join b on b.k = a.k + 0 / (a.id - 1)";
+
+        Assert.Equal("(599)", await client.RunAsync(Query));
+        Assert.Contains("Send by hash", await AnalyzeAsync(Query));
+    }
+
+    /// <summary>Every primary coordinates exchanges, and the outboxes of all wait at the same places.</summary>
+    [Fact]
+    public async Task An_exchange_does_not_meet_the_outboxes_of_another_coordinator()
+    {
+        Outboxes own = places.Bench.Engine.Outboxes, other = places.Engines["owner1"].Outboxes;
+        Assert.True(Math.Abs(own.NextId() - other.NextId()) > uint.MaxValue);
+
+        long taken = own.NextId() + 1;
+        using var foreign = new Outbox(1, new StatementMemory(0));
+        Assert.True(other.TryAdd(taken, foreign));
+
+        Assert.Contains(AtHome, await AnalyzeAsync(Join));
+        Assert.Same(foreign, other.Find(taken));
+    }
 
     [Fact]
     public async Task A_transaction_keeps_its_view()

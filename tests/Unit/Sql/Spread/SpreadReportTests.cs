@@ -42,6 +42,20 @@ public sealed class SpreadReportTests
     }
 
     [Fact]
+    public async Task Placed_tables_give_the_same_answers()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync("alter schema public set replicaset owner1");
+        await twins.SpreadAsync();
+        Assert.Equal(0, twins.RowsAtHomeOf("t", "p"));
+
+        foreach ((string sql, _) in AtPlaces)
+        {
+            Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_member_of_the_last_release_gets_none_of_the_new_fragments()
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync("0.2.0");
@@ -52,18 +66,24 @@ public sealed class SpreadReportTests
         }
     }
 
-    [Fact]
-    public async Task A_window_sees_only_the_rows_that_a_policy_shows()
+    /// <summary>A hidden row would make each query divide by zero.</summary>
+    [Theory]
+    [InlineData("select max(n) from (select k, count(*) over (partition by k) n from t) q where 100 / (k - 7) <> 12345", "count(*) OVER (")]
+    [InlineData("select distinct on (k) k, 100 / (k - 7) from t order by k, a", "DISTINCT ON")]
+    [InlineData("select a % 2, sum(100 / (k - 7)) from t group by rollup (1) order by 1", " GROUP BY 1")]
+    [InlineData("select count(*) from t where 100 / (k - 7) not in (select nullif(id, -1) from g)", " NOT IN (SELECT ")]
+    public async Task A_fragment_sees_only_the_rows_that_a_policy_shows(string sql, string fragment)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync("""
-            create user reader with password 'Long-Passw0rd'; grant select on t to reader;
+            create user reader with password 'Long-Passw0rd'; grant select on t, g to reader;
             alter table t enable row level security; create policy low on t using (k <> 7 and a < 600)
             """);
+        Assert.StartsWith("22012", await twins.RunAsync(sql), StringComparison.Ordinal);
         await twins.RunAsync("set role reader");
-        const string Query = "select max(n) from (select k, count(*) over (partition by k) n from t) q where 100 / (k - 7) <> 12345";
-        Assert.Equal("(6)", await twins.RunAsync(Query));
-        Assert.Contains("count(*) OVER (", await twins.Spread.LinesAsync("explain (costs off) " + Query), StringComparison.Ordinal);
+
+        Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
+        Assert.Contains(fragment, await twins.Spread.LinesAsync("explain (costs off) " + sql), StringComparison.Ordinal);
     }
 
     /// <summary>The second row is 23.5 hours after the first, and more than a day later by the clocks of Berlin.</summary>
@@ -95,17 +115,22 @@ public sealed class SpreadReportTests
         Assert.InRange(await twins.CountCallsAsync($"select sum(n) from p, lateral ({inner}) x"), 1, 25);
     }
 
+    /// <summary>A row of the low partition has n = 10, so reading that partition fails.</summary>
     [Theory]
-    [InlineData("select k, rank() over (partition by k order by v) from parted where n = $1")]
-    [InlineData("select k from parted where n > $1 and v not in (select nullif(id, 0) from g where id = 2)")]
-    public async Task Partitions_that_a_run_rules_out_are_not_read(string sql)
+    [InlineData("select k * rank() over (partition by k order by v) k from parted where 9 / (n - 10) < 99 and n > $1")]
+    [InlineData("select k from parted where 9 / (n - 10) < 99 and n > $1 and v not in (select nullif(id, 0) from g where id = 2)")]
+    [InlineData("select k from parted join p on p.id = k where 9 / (n - 10) < 99 and n > $1")]
+    public async Task Places_do_not_read_partitions_that_a_run_rules_out(string sql)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
         await twins.RunAsync(ReportQueries.Setup);
         await twins.SpreadAsync();
-        await twins.RunAsync($"prepare q (int) as {sql}");
+        await twins.RunAsync($"prepare q (int) as select count(*), sum(k) from ({sql}) q");
 
-        Assert.DoesNotContain("UNION ALL", await twins.Spread.LinesAsync("explain (costs off) execute q (70)"), StringComparison.Ordinal);
+        Assert.Matches(@"^\(\d+,\d+\)$", await twins.RunAsync("execute q (70)"));
+        Assert.StartsWith("22012", await twins.RunAsync("execute q (5)"), StringComparison.Ordinal);
+        Assert.StartsWith("(0,", await twins.RunAsync("execute q (null)"), StringComparison.Ordinal);
+        Assert.Contains("UNION ALL", await twins.Spread.LinesAsync("explain (costs off) execute q (70)"), StringComparison.Ordinal);
     }
 
     [Theory]
