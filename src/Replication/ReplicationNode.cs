@@ -297,6 +297,9 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         environment.Log.LogWarning("{Name} needs a new copy of the rows: {Reason}", options.Name, need.Text);
         problem = need.Text;
         SetRole(ReplicationRole.NeedsCopy);
+
+        // Nothing will confirm these rows any more, and the host waits for their readers before it takes the copy.
+        database.FailUnacknowledged("the rows of this instance are being copied again");
         copyNeeded.TrySetResult(need);
     }
 

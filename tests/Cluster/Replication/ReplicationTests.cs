@@ -382,6 +382,31 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    public async Task R5_A_replica_with_leftovers_fails_the_readers_that_wait_for_them()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(3);
+        TestMember a = set["a"], b = set["b"], c = set["c"];
+        await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
+        await a.PutAcknowledgedAsync(1, 1);
+        c.Outgoing.IsStalled = true;
+        set.Authority.IsReachable = false;
+        a.Put(100, 100);
+        await Poll.UntilAsync(() => b.Database.LogLsn == a.Database.LogLsn, "the row reaches b");
+        Task reader = b.Database.WaitDurableAsync(b.Database.AppliedLsn, CancellationToken.None).AsTask();
+        Assert.False(reader.IsCompleted);
+
+        set.Network.Stop(a.Address);
+        await c.Node!.FenceAsync(2, CancellationToken.None);
+        c.Outgoing.IsStalled = false;
+        set.Authority.Promote("c", ["c"]);
+        set.Authority.IsReachable = true;
+        await set.PublishAsync();
+
+        Assert.Equal(CopyReason.Diverged, (await b.Node!.CopyNeeded.WaitAsync(TimeSpan.FromSeconds(10))).Reason);
+        await Assert.ThrowsAsync<DbException>(() => reader.WaitAsync(TimeSpan.FromSeconds(10)));
+    }
+
+    [Fact]
     public async Task R5_A_deposed_primary_without_leftovers_goes_on_from_its_own_files()
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
