@@ -91,8 +91,18 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
         using IDisposable? held = await holdTables(cancel);
         if (held is not null && BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, await look(cancel)) is { IsEmpty: false } rows)
         {
-            // refused when the catalog is another one by now: the next note is made from that
-            await catalog.ProposeAsync(rows.Build(chance.NextUuid()), cancel);
+            try
+            {
+                // refused when the catalog is another one by now: the next note is made from that
+                await catalog.ProposeAsync(rows.Build(chance.NextUuid()), cancel);
+            }
+            catch
+            {
+                // The note may still be applied. The next table must write its claim again, which makes the catalog refuse the note.
+                claimed.Clear();
+                claimedAt.Clear();
+                throw;
+            }
         }
     }
 
