@@ -5,7 +5,7 @@ namespace Picodata.Storage;
 /// <summary>Global rows (docs/internals/global-rows.md): the home replicaset picks them out of its log, others keep a <see cref="GlobalCopy"/>.</summary>
 public sealed partial class Database
 {
-    private volatile DefinitionsMark definitions = new(-1, 0, 0);
+    private volatile DefinitionsMark definitions = new((-1, 0, 0), 0);
     private long notedDefinitions;
     private long positionNotes;
 
@@ -14,10 +14,10 @@ public sealed partial class Database
     {
         get
         {
-            if (definitions is var mark && (mark.Version != Engine.Catalog.Version || mark.Noted != Volatile.Read(ref notedDefinitions)))
+            if (definitions.State != DefinitionsState)
             {
                 lock (Engine.Gate)
-                    definitions = new DefinitionsMark(Engine.Catalog.Version, Volatile.Read(ref notedDefinitions), pipeline.LogLsn);
+                    definitions = new DefinitionsMark(DefinitionsState, pipeline.LogLsn);
             }
             return definitions.Lsn;
         }
@@ -61,5 +61,8 @@ public sealed partial class Database
     }
 
     /// <summary>What the log had when a version of the catalog was first asked about.</summary>
-    private sealed record DefinitionsMark(long Version, long Noted, long Lsn);
+    /// <summary>The generation changes when commits are taken back. The log may then end before the mark.</summary>
+    private (long, long, long) DefinitionsState => (Engine.Catalog.Version, Volatile.Read(ref notedDefinitions), Engine.Generation);
+
+    private sealed record DefinitionsMark((long, long, long) State, long Lsn);
 }

@@ -287,7 +287,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
         for (long noted = -1; ; await Task.Delay(NoteInterval, here.Time, cancel))
         {
             Task next = here.Files.NextCommit();
-            if (data is null || data.Database.SyncedLogLsn == noted)
+            if (data is not { } now || now.Database.SyncedLogLsn == noted)
             {
                 await next.WaitAsync(cancel);
             }

@@ -151,6 +151,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             if (Volatile.Read(ref closers) == 0)
             {
                 engine = await open(onlyReads, limit.Token);
+                Refresh(); // A call while the engine opened had no effect.
                 Opened?.Invoke(engine.Sql);
                 sessions.Serve(engine.Sql, isReplica: onlyReads);
             }

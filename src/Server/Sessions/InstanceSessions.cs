@@ -93,7 +93,8 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
                 hint: "connect without this option: the session then runs where the rows are");
         }
 
-        if (place == SessionPlace.Here)
+        // The home's primary has begun to run sessions meanwhile, and has nobody to ask.
+        if (place == SessionPlace.Here && !(sql.IsOpen && member.IsHome))
         {
             await (sql.IsOpen ? global.Follower().WaitCurrentAsync(cancel) : member.IsHome ? path.Node.WaitCurrentAsync(cancel) : global.WaitOnReplicaAsync(path.Node, cancel));
         }

@@ -134,25 +134,38 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     {
         SystemCatalog.RegisterFunctions();
         var engine = new SqlEngine(database, options.OwnsTopology ? Settle(database, options) : options, time, random, log);
-        if (!engine.IsStandby)
+        try
         {
-            await engine.PrepareAsync(cancel).ConfigureAwait(false);
+            await engine.StartAsync(log, cancel).ConfigureAwait(false);
+            return engine;
+        }
+        catch
+        {
+            // The database outlives this attempt, and would keep the locks of its prepared transactions.
+            await engine.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async ValueTask StartAsync(ILogger log, CancellationToken cancel)
+    {
+        if (!IsStandby)
+        {
+            await PrepareAsync(cancel).ConfigureAwait(false);
         }
 
-        engine.Refresh();
-        if (!engine.IsStandby && !options.IsOffline)
+        Refresh();
+        if (!IsStandby && !Options.IsOffline)
         {
-            engine.Named.TakeUp(engine.State);
-            await IndexRowUpgrade.RunAsync(database, log, cancel).ConfigureAwait(false);
+            Named.TakeUp(State);
+            await IndexRowUpgrade.RunAsync(Database, log, cancel).ConfigureAwait(false);
         }
 
-        engine.Sessions.SkipProcessIds(engine.TemporarySchemas.DropLeftSchemas());
-        if (!engine.IsStandby && !options.IsOffline && !options.FollowsArchive)
+        Sessions.SkipProcessIds(TemporarySchemas.DropLeftSchemas());
+        if (!IsStandby && !Options.IsOffline && !Options.FollowsArchive)
         {
-            engine.Partitions.Enable();
+            Partitions.Enable();
         }
-
-        return engine;
     }
 
     private async ValueTask PrepareAsync(CancellationToken cancel)
