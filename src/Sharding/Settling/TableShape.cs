@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -8,7 +9,8 @@ namespace Picodata.Sharding;
 /// What decides whether stored rows of an earlier time are still rows of a table. Names of the table and its columns do not.
 /// </summary>
 /// <param name="Truncations">How often the table was truncated. Some DDL does that too, and inserts the rows again.</param>
-public sealed record TableShape(SpaceDef Space, long Truncations)
+/// <param name="Rewrites">See <see cref="FieldRewrites"/>.</param>
+public sealed record TableShape(SpaceDef Space, long Truncations, ImmutableSortedDictionary<int, long> Rewrites)
 {
     /// <summary>The fields of the primary key. A row id stands alone: it tells rows apart, whatever follows it.</summary>
     public IEnumerable<int> Key => RowIdFieldOf(Space) is { } rowId ? [rowId] : Space.Primary!.Parts.Select(part => part.Field);
@@ -21,7 +23,9 @@ public sealed record TableShape(SpaceDef Space, long Truncations)
 
     /// <summary>Null when the image has no such table.</summary>
     public static TableShape? Of(DatabaseImage image, uint spaceId) =>
-        image.Schema.Space(spaceId) is { Primary: not null } space ? new TableShape(space, TruncationsOf(image, spaceId)) : null;
+        image.Schema.Space(spaceId) is { Primary: not null } space
+            ? new TableShape(space, TruncationsOf(image, spaceId), FieldRewrites.In(image, spaceId))
+            : null;
 
     /// <summary>The field of the hidden row id; null for a table with a primary key.</summary>
     public static int? RowIdFieldOf(SpaceDef table) =>
@@ -33,14 +37,15 @@ public sealed record TableShape(SpaceDef Space, long Truncations)
     public static TableShape Read(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
-        return new TableShape(reader.ReadSpace(), reader.ReadInt64());
+        return new TableShape(reader.ReadSpace(), reader.ReadInt64(), FieldRewrites.Read(ref reader));
     }
 
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(2);
+        writer.WriteArrayHead(3);
         writer.WriteSpace(Space);
         writer.WriteInt64(Truncations);
+        FieldRewrites.Write(writer, Rewrites);
     }
 
     /// <summary>What makes all rows of an earlier shape unfit; null when they fit. <see cref="RowSieve"/> finds single ones.</summary>
@@ -51,7 +56,15 @@ public sealed record TableShape(SpaceDef Space, long Truncations)
             ? "the type of a column was changed"
         : Fields.Skip(earlier.Space.Format.Count).Any(field => field.IsComputed)
             ? "it got a column with NOT NULL, a default or a computed value, or an expression or partial index"
+        : Rewrites.Any(field => field.Value != earlier.Rewrites.GetValueOrDefault(field.Key) && IsRead(field.Key))
+            ? "the values of a column, or the keys of an expression or partial index, were computed again"
         : null;
+
+    /// <summary>False for a dropped column, and for the field of a dropped index.</summary>
+    private bool IsRead(int field) => Space.Format.ElementAtOrDefault(field)?.Name is { } name
+        && (name.StartsWith(ComputedKeys.FieldPrefix, StringComparison.Ordinal)
+            ? IsKeyField(Space, field)
+            : !name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal));
 
     /// <summary>True for a field that holds an expression or the predicate of an index.</summary>
     private static bool IsKeyField(SpaceDef space, int field) =>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -46,7 +47,25 @@ internal sealed record TableExtras
     /// <summary>Kept as <c>materialized</c>, only for a materialized view.</summary>
     public MaterializedView? Materialized { get; init; }
 
+    /// <summary>By ordinal, how often DDL has computed the values of a field in place. Kept as <c>rewrites</c>, unless it is empty.</summary>
+    public ImmutableSortedDictionary<int, long> Rewrites { get; init; } = ImmutableSortedDictionary<int, long>.Empty;
+
     public static string Key(uint spaceId) => CatalogKey.Table.With(spaceId);
+
+    /// <summary>Those of a table in an image, for a reader without a catalog.</summary>
+    public static TableExtras In(DatabaseImage image, uint spaceId)
+    {
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, KeyRange.Prefix(SystemSpaces.SchemaKey(Key(spaceId))));
+        if (!rows.MoveNext())
+        {
+            return None;
+        }
+
+        var reader = new MsgPackReader(rows.Current);
+        reader.ReadArrayHead();
+        reader.Skip();
+        return Read(ref reader);
+    }
 
     /// <summary>The row of <c>_schema</c>.</summary>
     public ReadOnlyMemory<byte> ToRow(uint spaceId)
@@ -55,7 +74,7 @@ internal sealed record TableExtras
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
         row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1)
-            + (AwaitedBackup is null ? 0 : 1) + (Materialized is null ? 0 : 1));
+            + (AwaitedBackup is null ? 0 : 1) + (Materialized is null ? 0 : 1) + (Rewrites.IsEmpty ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -136,6 +155,9 @@ internal sealed record TableExtras
                 case "materialized":
                     extras = extras with { Materialized = MaterializedView.Read(ref reader) };
                     break;
+                case FieldRewrites.Key:
+                    extras = extras with { Rewrites = FieldRewrites.Read(ref reader) };
+                    break;
                 case "emptied":
                     extras = extras with { IsEmptiedAtCommit = reader.ReadBoolean() };
                     break;
@@ -196,6 +218,12 @@ internal sealed record TableExtras
         {
             row.WriteString("awaits");
             row.WriteString(AwaitedBackup);
+        }
+
+        if (!Rewrites.IsEmpty)
+        {
+            row.WriteString(FieldRewrites.Key);
+            FieldRewrites.Write(row, Rewrites);
         }
 
         if (Materialized is not null)

@@ -46,6 +46,8 @@ internal sealed class ColumnConversion(DdlContext context, TableDef table, Colum
         {
             ConvertByQuery(ExecutablePlan.Compile(plan));
         }
+
+        FieldRewrite.Count(context, table, [column.Ordinal]);
     }
 
     private static bool IsJson(SqlType one) => one == SqlType.Json || one == SqlType.Jsonb;

@@ -89,6 +89,7 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
             // The table gets a new version, so that an older snapshot keeps the catalog in which the index is invalid.
             context.PutTable(table, table.Name, table.Columns);
             IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
+            KeyFields.CountFill(context, table, table.Columns, index.Parts);
         }
     }
 

@@ -11,12 +11,13 @@ internal static class FieldRewrite
     /// <summary>A spread table comes to the home only if a value changes, and its other replicasets cannot take that.</summary>
     /// <param name="ordinals">In ascending order.</param>
     /// <param name="compute">Writes a row's new values one after the other.</param>
-    public static void Run(
+    /// <returns>True if a value has changed.</returns>
+    public static bool Run(
         DdlContext context, TableDef table, SpreadRows? spread, int[] ordinals, Action<ReadOnlySpan<byte>, MsgPackWriter> compute)
     {
         var (values, changed, key) = (new MsgPackWriter(), new MsgPackWriter(), new MsgPackWriter());
         var updates = new RowUpdates(context.Transaction, table.SpaceId, spread);
-        bool mayWrite = spread is null;
+        bool hasChanged = false;
         using IndexCursor cursor = RowsInPlace.Scan(context, table, spread);
         while (cursor.MoveNext())
         {
@@ -25,12 +26,12 @@ internal static class FieldRewrite
             compute(cursor.Current, values);
             if (!Stores(cursor.Current, ordinals, values.WrittenSpan))
             {
-                if (!mayWrite)
+                if (!hasChanged && spread is not null)
                 {
                     RowsInPlace.RequireValues(context, table, ordinals);
-                    mayWrite = true;
                 }
 
+                hasChanged = true;
                 WriteChanged(table, cursor.Current, ordinals, values.WrittenSpan, changed);
                 WriteKey(table, cursor.Current, key);
                 updates.Add(key.WrittenSpan, changed.WrittenSpan);
@@ -38,6 +39,16 @@ internal static class FieldRewrite
         }
 
         updates.Flush();
+        return hasChanged;
+    }
+
+    /// <summary>Notes that earlier copies of the rows have outdated values in some fields (<see cref="FieldRewrites"/>).</summary>
+    public static void Count(DdlContext context, TableDef table, IEnumerable<int> ordinals)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        var raised = ordinals.ToDictionary(ordinal => ordinal, ordinal => extras.Rewrites.GetValueOrDefault(ordinal) + 1);
+        context.PutExtras(table.SpaceId, extras with { Rewrites = extras.Rewrites.SetItems(raised) });
+        context.Reload();
     }
 
     /// <summary>A copy of a tuple with another value in one field, which may lie after its end.</summary>

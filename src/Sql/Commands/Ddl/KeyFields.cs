@@ -45,7 +45,7 @@ internal static class KeyFields
         context.PutTable(table, table.Name, columns);
         context.Reload();
         Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions, owner);
-        context.Reload();
+        CountFill(context, table, columns, parts);
         return parts;
     }
 
@@ -81,10 +81,19 @@ internal static class KeyFields
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         context.DeleteIndex(table.SpaceId, index.Storage.Id);
         context.Reload();
-        Fill(context, table, index.Parts, index.Expressions!.Value, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
+        CodeOwner owner = PartitionIndexes.OwnerOf(context.Catalog, table, index.Name);
+        if (Fill(context, table, index.Parts, index.Expressions!.Value, owner) || index.Options.IsInvalid)
+        {
+            CountFill(context, table, table.Columns, index.Parts);
+        }
+
         context.PutIndex(index, index.Name, table.Columns);
         IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
     }
+
+    /// <summary>Notes that the fields of an index have got their values. The catalog is loaded anew.</summary>
+    public static void CountFill(DdlContext context, TableDef table, IReadOnlyList<ColumnDef> columns, IEnumerable<IndexPart> parts) =>
+        FieldRewrite.Count(context, table, parts.Select(part => part.Ordinal).Where(ordinal => columns[ordinal].IsKeyField));
 
     /// <summary>Writes the table with a new column at <see cref="PlaceOfNewColumn"/>, which no row has a value for.</summary>
     public static void PutColumn(DdlContext context, TableDef table, ColumnDef column)
@@ -130,11 +139,11 @@ internal static class KeyFields
         FieldType = FieldType.Any,
     };
 
-    private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
+    private static bool Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
     {
         var values = new KeyFieldValues(table, parts, expressions);
         SpreadRows? spread = RowsInPlace.OpenToRead(context, table, values.CallsRoutines);
         using var execution = new DdlExecution(context, owner);
-        FieldRewrite.Run(context, table, spread, values.Ordinals, (tuple, output) => values.Write(tuple, execution.Context, output));
+        return FieldRewrite.Run(context, table, spread, values.Ordinals, (tuple, output) => values.Write(tuple, execution.Context, output));
     }
 }

@@ -37,6 +37,33 @@ public sealed class TableShapeTests
         Assert.Equal(expected, ShapeOf(places, space).ChangeSince(earlier));
     }
 
+    /// <summary>These changes leave the table's format as it was.</summary>
+    [Theory]
+    [InlineData("alter table t alter n type bigint using n * 100", true)]
+    [InlineData("alter table t alter n type bigint using length(f(v))", true)]
+    [InlineData("alter table t alter n type text; alter table t alter n type bigint using length(n)", true)]
+    [InlineData("drop index i; create index j on t (upper(v))", true)]
+    [InlineData("create or replace function f(text) returns text immutable return 'x'; reindex index i", true)]
+    [InlineData("reindex index i", false)]
+    [InlineData("drop index i; create index j on t (upper(v)); drop index j", false)]
+    [InlineData("alter table t alter n type bigint using n * 100; alter table t drop n", false)]
+    public async Task Values_that_were_computed_in_place_make_earlier_rows_unfit(string change, bool isUnfit)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync("""
+            create function f(text) returns text immutable return lower($1);
+            create table t (id bigint primary key, n bigint, v text); insert into t values (1, 1, 'a'); create index i on t (f(v))
+            """);
+        await places.SpreadAsync();
+        uint space = places.Bench.Engine.SpreadTables.Single().SpaceId;
+        TableShape earlier = ShapeOf(places, space);
+
+        await client.RunAsync(change);
+
+        Assert.Equal(isUnfit, ShapeOf(places, space).ChangeSince(earlier) is not null);
+    }
+
     [Theory]
     [InlineData("numeric", "(1, 1.0), (2, 1.00), (3, 2), (4, null), (5, null)", "create unique index on t (v)", "2")]
     [InlineData("float8", "(1, '0'), (2, '-0'), (3, 'NaN'), (4, 'NaN')", "create unique index on t (v)", "2 4")]
