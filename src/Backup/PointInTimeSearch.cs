@@ -70,7 +70,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         BackedCluster[] line = [.. clusters.LineOf(clusters.Choose(Whose))];
         Lazy<ArchiveIndex>[] logs = [.. line.Select(cluster => new Lazy<ArchiveIndex>(() => Archive(cluster.Uuid)))];
         PointInTime found = Find(clusters, line, logs, MemberOf(line, logs, wish), wish);
-        return wish != RecoveryTarget.Newest ? found : found with { Remarks = [.. found.Remarks, .. Later(clusters, line[0].Uuid, found)] };
+        return wish != RecoveryTarget.Newest ? found : found with { Remarks = [.. found.Remarks, .. Later(clusters, line[0].Uuid, found), .. Forgone(line, found)] };
     }
 
     internal bool HasArchives => archives.Count > 0;
@@ -90,6 +90,13 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     /// <summary>Others that go on from a cluster, and have newer moments.</summary>
     private static IEnumerable<string> Later(ShelfClusters clusters, Guid cluster, PointInTime found) =>
         clusters.After(cluster).Where(other => other.Newest > found.Time).Select(other => $"another cluster continues this one, and has later points in time (--cluster {other.Uuid:D}): {other}");
+
+    /// <summary>A young cluster may come from a restore that has gone back too far, and that is now being repeated.</summary>
+    private IEnumerable<string> Forgone(BackedCluster[] line, PointInTime found) =>
+        Whose.Said is null && line is [{ Backups.Count: <= 1, Continues: [{ Lsn: { } start } from, ..] } young, var former, ..]
+        && young.Uuid == found.Cluster && former.Uuid == from.ClusterUuid && former.Archived?.Lsn > start
+            ? [$"this cluster was restored from LSN {start} of another, whose archive goes further (--cluster {former.Uuid:D}): {former}"]
+            : [];
 
     /// <summary>The backup is given, and leads to moments of its own cluster alone.</summary>
     private PointInTime FindBehind(BackupManifest manifest, RecoveryTarget? wish)
@@ -162,11 +169,12 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         RecoveryTarget target = wish ?? RecoveryTarget.AtLsn(backups[0].Manifest.Lsn);
         RecoveryTarget exact = target.Name is { } name ? Named(archive, name) : target;
         var passed = new List<BackupManifest>();
-        foreach ((string directory, BackupManifest manifest) in backups.Where(backup => exact.MayBeginWith(backup.Manifest)).OrderBy(backup => backup.Manifest.IsPartial))
+        var starts = new StartingBackups(new UnsealedFiles(files, Keys), archive, exact, uuid => ArchiveOfPart(archive.Cluster, uuid));
+        foreach ((string directory, BackupManifest manifest) in starts.Among(backups))
         {
-            if (!archive.Keeps(manifest.Place))
+            if (starts.ObstacleOf(manifest) is { } obstacle)
             {
-                remarks.Add($"{directory}: it holds rows of term {manifest.Term} that no later primary kept");
+                remarks.Add($"{directory}: {obstacle}");
                 continue;
             }
             if (!Verifies && BackupChain.Read(files, directory, Keys) is { Problem: null } chain)

@@ -30,6 +30,10 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
 
     private bool IsNewest => Target == RecoveryTarget.Newest;
 
+    /// <summary>The reason why a position of a replicaset leads nowhere.</summary>
+    public static string GivenUp(string replicaset) =>
+        $"replicaset {replicaset} has continued from an earlier state, after a recovery or an asynchronous failover";
+
     public PointInTime Choose()
     {
         (ClusterMark mark, ClusterMark complete) = LastReached();
@@ -83,6 +87,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     {
         string reason = logs.ArchiveOf(part.Uuid).Logs.Count == 0
             ? $"there is no archive of replicaset {part.Replicaset}. If its members have their own archive_dir, add --archive for each"
+            : !logs.ArchiveOf(part.Uuid).Keeps(part.Place) ? GivenUp(part.Replicaset)
             : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before "
                 + $"{part.Place.Lsn}";
         return $"everything committed between {RecoveryTarget.Format(reached.Time)} and {RecoveryTarget.Format(wanted.Time)}: {reason}";
@@ -100,11 +105,12 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         LogStretch own = LogStretch.Read(files, home.Archive, mark.Home, next?.Home.Lsn ?? long.MaxValue, Target.Excludes, cancel);
         LogStretch[] others = [.. mark.Parts.Select(part => After(part, next))];
         LogStretch[] all = [own, .. others];
+        ReportSharedLsn(mark, next, others);
         if (next is null)
         {
             RequireEnds(mark, others);
         }
-        else if (all.Any(log => log.Wanted > 0) && Exactly(point, next, own, others) is { } exact)
+        else if (all.Any(log => log.Wanted > 0) && Exactly(point, mark, next, own, others) is { } exact)
         {
             return exact;
         }
@@ -120,7 +126,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     }
 
     /// <summary>F6.</summary>
-    private PointInTime? Exactly(PointInTime point, ClusterMark next, LogStretch own, LogStretch[] others)
+    private PointInTime? Exactly(PointInTime point, ClusterMark mark, ClusterMark next, LogStretch own, LogStretch[] others)
     {
         int[] busy = [.. Enumerable.Range(0, others.Length).Where(i => others[i].Wanted + others[i].Later > 0)];
         if (busy.Length == 0 && !own.MovesBuckets)
@@ -133,7 +139,9 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
             return null;
         }
 
-        if (own.Later == 0 && others.All(log => log.Later == 0))
+        IEnumerable<LogStretch> newcomers = next.Parts.ExceptBy(mark.Parts.Select(part => part.Uuid), part => part.Uuid)
+            .Select(part => After(part with { Place = logs.StartOf(part.Uuid) }, next));
+        if (own.Later == 0 && others.Concat(newcomers).All(log => log.Later == 0))
         {
             return PointAt(next) with { Time = time };
         }
@@ -187,6 +195,17 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         {
             leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} includes them")}, so they may be incomplete "
                 + $"transactions{later}");
+        }
+    }
+
+    /// <summary>F5. <c>backup log</c> gives one LSN to all transactions between two marks that have no rows at the home.</summary>
+    private void ReportSharedLsn(ClusterMark mark, ClusterMark? next, LogStretch[] others)
+    {
+        long count = others.Sum(log => log.Wanted + log.Later);
+        if (Target.IsExclusive && next?.Home.Lsn == Target.Position + 1 && count > 1)
+        {
+            remarks.Add($"{count} commits of replicasets after {RecoveryTarget.Format(mark.Time)} have LSN {next!.Home.Lsn}, and all are "
+                + "left out. To keep the earlier ones, use --to-time with a time from `picodata backup log`");
         }
     }
 

@@ -24,13 +24,15 @@ internal sealed class PartLogs(
     /// <summary>Reads every row up to a position. Positions are asked for in the order of the log.</summary>
     public bool Reaches(MarkedPart part)
     {
-        ArchiveCursor cursor = Open(part.Uuid).Cursor;
-        while (cursor.Place.Lsn < part.Place.Lsn && cursor.MoveNext(out _))
+        // A position that was given up may be higher than those of later marks, so the cursor must not go there.
+        (ArchiveIndex archive, ArchiveCursor cursor) = Open(part.Uuid);
+        bool isKept = archive.Keeps(part.Place);
+        while (isKept && cursor.Place.Lsn < part.Place.Lsn && cursor.MoveNext(out _))
         {
             cancel.ThrowIfCancellationRequested();
         }
 
-        return cursor.Place == part.Place;
+        return isKept && cursor.Place == part.Place;
     }
 
     public void Dispose()

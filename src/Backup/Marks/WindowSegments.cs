@@ -63,10 +63,15 @@ internal sealed class WindowSegments(ArchiveIndex home, Func<Guid, ArchiveIndex>
 
     private string? Obstacle(BackupManifest backup, ClusterMark mark) =>
         mark.Absent.Count > 0 ? $"GAP: replicaset {string.Join(", ", mark.Absent)} could not be reached; --incomplete restores the others"
-        : mark.Parts.FirstOrDefault(
-            part => ReachOf(part.Uuid, backup.PartOf(part.Uuid)?.Place ?? default).To < part.Place.Lsn) is { } lacking
-        ? $"GAP: the archive of replicaset {lacking.Replicaset} was not found, or lacks part of this range"
-        : null;
+        : mark.Parts.Select(part => Obstacle(backup.PartOf(part.Uuid)?.Place ?? default, part)).FirstOrDefault(one => one is not null);
+
+    private string? Obstacle(LogPlace start, MarkedPart part) => ReachOf(part.Uuid, start) switch
+    {
+        var reach when !reach.Archive.Keeps(start) || !reach.Archive.Keeps(part.Place) => $"GAP: {MarkChoice.GivenUp(part.Replicaset)}",
+        var reach when reach.To < part.Place.Lsn =>
+            $"GAP: the archive of replicaset {part.Replicaset} was not found, or lacks part of this range",
+        _ => null,
+    };
 
     /// <param name="replicaset">Empty for the home.</param>
     private Reach ReachOf(Guid replicaset, LogPlace start)

@@ -152,7 +152,7 @@ internal sealed class BankBackups(SpreadBank bank)
         if (run is null || primary != database)
         {
             run?.Dispose();
-            long end = run?.Lsn ?? 0, oldest = database.OldestLogLsn() ?? 0;
+            long end = Math.Min(run?.Lsn ?? 0, database.Reigns()[^1].StartLsn - 1), oldest = database.OldestLogLsn() ?? 0;
             HasGap |= oldest > end;
             ArchiveSeal? seal = Keys.Readers.Count > 0 ? new ArchiveSeal(Keys.Signers.FirstOrDefault(), Keys.Readers) : null;
             run = ArchiveRun.Begin(Disk, root, OriginOf(database, log), Math.Max(end, oldest), fileBytes: 1, seal);

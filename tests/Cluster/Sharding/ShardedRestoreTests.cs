@@ -333,6 +333,95 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         Assert.Equal(RowsNow(), RowsAt(Backups.Search().Find(RecoveryTarget.Newest).RequireAll("")));
     }
 
+    /// <summary>The marks that west has given up name higher LSNs than the later ones.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Points_after_a_replicaset_has_gone_back_are_restored(bool hasLaterBackup)
+    {
+        BackupManifest first = await BackUpAsync();
+        TestOwner west = ((SinglePlace)bank.Places["west"]).Owner;
+        ModelledDisk copy = west.Disk.AfterKill();
+        await MarkAsync();
+        for (int value = 1; value < 30; value++)
+        {
+            await SetAsync(KeyAt("west"), value);
+        }
+
+        ClusterMark lost = await MarkAsync();
+        await (hasLaterBackup ? BackUpAsync() : Task.CompletedTask);
+        await Backups.ShipAsync();
+        await west.GoBackToAsync(copy);
+        await MarkAsync();
+        await SetAsync(KeyAt("west"), 77);
+        (ClusterMark mark, SortedDictionary<long, long> wanted) = (await MarkAsync(), RowsNow());
+        await SetAsync(KeyAt("west"), 78);
+        await MarkAsync();
+
+        foreach (RecoveryTarget target in (RecoveryTarget[])[RecoveryTarget.AtLsn(mark.Home.Lsn), RecoveryTarget.Newest])
+        {
+            PointInTime point = await FindAsync(target);
+            Assert.Equal((first.Name, 0), (point.Manifest.Name, point.LeftOut.Count));
+            Assert.Equal(target == RecoveryTarget.Newest ? RowsNow() : wanted, RowsAt(point));
+        }
+
+        const string Reason = "replicaset west has continued from an earlier state";
+        Assert.Contains(Reason, Assert.Single((await FindAsync(RecoveryTarget.AtLsn(lost.Home.Lsn))).LeftOut));
+        Assert.Contains(Window(), stretch => stretch.Note.Contains(Reason, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_replicaset_that_has_just_got_its_first_buckets_adds_no_commit_after_the_target()
+    {
+        foreach (SpreadTable table in SpreadBank.Tables)
+        {
+            await bank.MoveAsync(table, "home", bucket => bucket % 3 == 1);
+        }
+
+        await Leftovers.CheckAsync(bank, "after west is drained");
+        await BackUpAsync();
+        await MarkAsync();
+        await bank.MoveAsync(Table, "west", bucket => bucket % 3 == 1);
+        await Leftovers.CheckAsync(bank, "after the move");
+        (DateTimeOffset time, SortedDictionary<long, long> wanted) = (await PassTimeAsync(), RowsNow());
+        await SetAsync(KeyAt("west"), 1);
+        await MarkAsync();
+
+        Assert.Equal(wanted, RowsAt(await FindAsync(RecoveryTarget.AtTime(time))));
+    }
+
+    /// <summary>The list of transactions names the one at west by the home's LSN at the first mark after it.</summary>
+    [Fact]
+    public async Task The_point_before_a_transaction_lacks_it_although_a_backup_before_its_mark_has_it()
+    {
+        await BackUpAsync();
+        await MarkAsync();
+        SortedDictionary<long, long> wanted = RowsNow();
+        await SetAsync(KeyAt("west"), 1);
+        await BackUpAsync();
+        await SetAsync(KeyAt("home"), 1);
+        ClusterMark mark = await MarkAsync();
+
+        Assert.Equal(wanted, RowsAt(await FindAsync(RecoveryTarget.Before(mark.Home.Lsn))));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task The_point_before_a_transaction_names_others_that_share_its_lsn(int commits)
+    {
+        await BackUpAsync();
+        await MarkAsync();
+        for (int value = 1; value <= commits; value++)
+        {
+            await SetAsync(KeyAt("west"), value);
+        }
+
+        PointInTime point = await FindAsync(RecoveryTarget.Before((await MarkAsync()).Home.Lsn));
+
+        Assert.Equal(commits - 1, point.Remarks.Count(remark => remark.StartsWith("2 commits of", StringComparison.Ordinal)));
+    }
+
     private static string PlaceOf(long key) => (BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3) switch
     {
         0 => "east",

@@ -94,6 +94,15 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         await OpenAsync();
     }
 
+    /// <summary>Continues from a copy of its disk in a new term, as after <c>picodata recover</c>.</summary>
+    public async Task GoBackToAsync(ModelledDisk copy)
+    {
+        long term = Database.Reigns()[^1].Term;
+        await CloseAsync();
+        Disk = copy;
+        await OpenAsync(term);
+    }
+
     /// <summary>Its reign ends in good order.</summary>
     public async Task StepDownAsync()
     {
@@ -121,11 +130,11 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     public async ValueTask DisposeAsync() => await CloseAsync();
 
-    private async Task OpenAsync()
+    private async Task OpenAsync(long afterTerm = 0)
     {
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(Disk), CancellationToken.None);
         if (home is not null)
-            await Database.WaitDurableAsync(Database.BeginReign(Database.Reigns().LastOrDefault().Term + 1).Number, CancellationToken.None);
+            await Database.WaitDurableAsync(Database.BeginReign(Math.Max(afterTerm, Database.Reigns().LastOrDefault().Term) + 1).Number, CancellationToken.None);
         OwnerPeers peers = home?.From(network, Address, CatchUpAsync)
             ?? new QuestionsToHome(arguments => AskHome(arguments)).For(name, () => IsUpgraded);
         service = new BranchService(Database, Cluster, WaitDefinitionsAsync, peers, Time, NullLogger.Instance)
