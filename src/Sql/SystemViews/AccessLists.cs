@@ -111,7 +111,8 @@ internal static class AccessLists
 
     /// <summary>The list of an object whose owner holds <paramref name="all"/>; NULL when nobody else holds a letter.</summary>
     /// <param name="grants">Ids of users and roles with their letters.</param>
-    public static Datum Of(SystemScan scan, uint owner, string all, IEnumerable<(uint Role, string Letters)> grants)
+    /// <param name="wasOpen">A new object of this kind is open to all. NULL would then say that it still is.</param>
+    public static Datum Of(SystemScan scan, uint owner, string all, IEnumerable<(uint Role, string Letters)> grants, bool wasOpen = false)
     {
         string grantor = scan.RoleName(owner);
         string[] items =
@@ -119,7 +120,7 @@ internal static class AccessLists
             .. grants.Where(grant => grant.Letters.Length > 0 && grant.Role != owner).OrderBy(grant => grant.Role)
                 .Select(grant => Item(grant.Role == UserCatalog.Public ? "" : scan.RoleName(grant.Role), grant.Letters, grantor)),
         ];
-        return items.Length == 0 ? Datum.Null : AsArray([Item(grantor, all, grantor), .. items]);
+        return items.Length == 0 && !wasOpen ? Datum.Null : AsArray([Item(grantor, all, grantor), .. items]);
     }
 
     /// <summary>What PostgreSQL gives everybody and the owner of a new object of this kind.</summary>

@@ -47,7 +47,9 @@ internal static class NamespaceRows
             .Set("oid", schema.Oid)
             .Set("nspname", schema.Name)
             .Set("nspowner", CatalogOids.Role(schema.Owner))
-            .Set("nspacl", schema.IsSystem ? Datum.Null : AccessList(scan, AccessObject.Of(schema), "UC", schema.IsOpen ? "U" : ""))
+            .Set("nspacl", schema.IsSystem
+                ? Datum.Null
+                : AccessList(scan, AccessObject.Of(schema), "UC", schema.IsOpen ? "U" : "", wasOpen: schema.Name == "public"))
             .Done());
         rows["pg_shdescription"] = scan => Databases(scan).Where(one => one.Database.Comment is not null)
             .Select(one => scan.Row().Set("objoid", one.Oid).Set("classoid", DatabaseCatalog).Set("description", one.Database.Comment).Done());
@@ -59,14 +61,14 @@ internal static class NamespaceRows
     /// <summary>pg_database.datacl; NULL while it is as a new database has it.</summary>
     public static Datum AccessList(SystemScan scan, DatabaseDef database) => database.IsOpen && scan.Session.Users?.GrantsOn(AccessObject.Of(database)).Any() != true
         ? Datum.Null
-        : AccessList(scan, AccessObject.Of(database), "CTc", database.IsOpen ? "c" : "");
+        : AccessList(scan, AccessObject.Of(database), "CTc", database.IsOpen ? "c" : "", wasOpen: true);
 
     /// <param name="open">The letter that everybody has without a row.</param>
-    private static Datum AccessList(SystemScan scan, AccessObject target, string all, string open)
+    private static Datum AccessList(SystemScan scan, AccessObject target, string all, string open, bool wasOpen)
     {
         ILookup<uint, char> held = (scan.Session.Users?.GrantsOn(target) ?? []).Select(grant => (grant.GranteeId, grant.Privilege == "connect" ? 'c' : char.ToUpperInvariant(grant.Privilege[0])))
             .Concat(open.Select(letter => (UserCatalog.Public, letter))).ToLookup(grant => grant.Item1, grant => grant.Item2);
-        return AccessLists.Of(scan, target.Owner, all, held.Select(letters => (letters.Key, string.Concat(all.Where(letters.Contains)))));
+        return AccessLists.Of(scan, target.Owner, all, held.Select(letters => (letters.Key, string.Concat(all.Where(letters.Contains)))), wasOpen);
     }
 
     /// <summary>The comment of a schema or a database; null for other objects.</summary>

@@ -51,6 +51,25 @@ public sealed partial class DumpTests : IDisposable
     }
 
     [Fact]
+    public async Task A_database_and_a_public_schema_that_are_closed_to_all_stay_closed()
+    {
+        using InstanceProcess from = await InstanceProcess.StartAsync(directory.Sub("from"));
+        using InstanceProcess to = await InstanceProcess.StartAsync(directory.Sub("to"));
+        await LoadAsync(Of(from), """
+            create database shop; revoke all on database shop from public;
+            \connect shop
+            revoke usage on schema public from public;
+            """);
+
+        string dump = await DumpAsync(Of(from), "pg_dumpall");
+        await LoadAsync(Of(to), dump);
+
+        Assert.Matches("REVOKE CONNECT.* ON DATABASE shop FROM PUBLIC", dump);
+        Assert.Contains("REVOKE USAGE ON SCHEMA public FROM PUBLIC", dump, StringComparison.Ordinal);
+        Assert.Equal(dump, await DumpAsync(Of(to), "pg_dumpall"));
+    }
+
+    [Fact]
     public async Task What_is_spread_outlasts_kill_and_restore()
     {
         string[] before;
