@@ -11,6 +11,9 @@ public sealed partial record BackupOmissions(int UnloggedCount, IReadOnlyList<st
 {
     private const int MostNames = 20;
 
+    /// <summary>The backups that <c>restore --rows-later</c> has left rows in. Null in the manifest of an earlier version.</summary>
+    public IReadOnlyList<string>? AwaitedBackups { get; init; }
+
     public static BackupOmissions Of(DatabaseSchema schema, bool hasCookie)
     {
         string[] names =
@@ -32,6 +35,11 @@ public sealed partial record BackupOmissions(int UnloggedCount, IReadOnlyList<st
             yield return UnloggedTables.Count == 0
                 ? $"the rows of UNLOGGED tables ({UnloggedCount} in total): a restore leaves them empty"
                 : $"the rows of UNLOGGED tables, which a restore leaves empty: {string.Join(", ", UnloggedTables.Take(MostNames))}{more}";
+        }
+
+        foreach (string backup in AwaitedBackups ?? [])
+        {
+            yield return $"the rows of sharded tables that still wait for `picodata restore --path .../{backup} --rows`: keep that backup";
         }
 
         if (Cookie)

@@ -29,7 +29,7 @@ public sealed record PointInTime(string Backup, BackupManifest Manifest, Archive
     /// <summary>For those who want all or nothing: throws <see cref="BackupException"/> when anything is left out.</summary>
     /// <param name="hint">What to do to get what there is.</param>
     public PointInTime RequireAll(string hint) => LeftOut.Count == 0 ? this : throw new BackupException(
-        $"only commits up to {RecoveryTarget.Format(Time)}, LSN {Place.Lsn}, can be restored; nothing was changed. A restore would leave out:{string.Concat(LeftOut.Concat(Remarks).Distinct().Select(finding => $"\n  {finding}"))}\n{hint}");
+        $"the restore would be incomplete, so nothing was changed. It would reach {RecoveryTarget.Format(Time)}, LSN {Place.Lsn}, and leave out:{string.Concat(LeftOut.Concat(Remarks).Distinct().Select(finding => $"\n  {finding}"))}\n{hint}");
 }
 
 /// <summary>The position of a replicaset other than the home at a point in time.</summary>

@@ -38,6 +38,9 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     /// <summary>What is asked of the backup, and opens it.</summary>
     public BackupKeys Keys { get; init; } = BackupKeys.None;
 
+    /// <summary>Reads <see cref="BackupOmissions.AwaitedBackups"/> from the SQL catalog.</summary>
+    public Func<DatabaseImage, IReadOnlyList<string>> AwaitedIn { get; init; } = _ => [];
+
     /// <summary>What the restored directory lacks. Null until its rows were compared.</summary>
     public BackupOmissions? Omitted { get; private set; }
 
@@ -192,7 +195,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         {
             using DatabaseImage image = database.OpenImage();
             Compare(directory, wanted, TableCensus.OfShared(image, cancel));
-            Omitted = BackupOmissions.Of(database.Schema, hadCookie);
+            Omitted = BackupOmissions.Of(database.Schema, hadCookie) with { AwaitedBackups = AwaitedIn(image) };
         }
     }
 }

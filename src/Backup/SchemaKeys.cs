@@ -64,6 +64,24 @@ internal static class SchemaKeys
         return found;
     }
 
+    /// <summary>True for any row of a transaction that PREPARE TRANSACTION has stored.</summary>
+    public static bool IsNamedTransaction(uint spaceId, ReadOnlySpan<byte> tuple) => spaceId == SystemSpaces.Schema
+        && (KeyFamily.NamedTransaction.Matches(KeyOf(tuple)) || KeyFamily.NamedTransactionPart.Matches(KeyOf(tuple)));
+
+    /// <summary>The names of such transactions.</summary>
+    public static List<string> NamedTransactions(ReplayedRows home)
+    {
+        var found = new List<string>();
+        using DatabaseImage image = home.OpenImage();
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, KeyRange.All);
+        while (rows.MoveNext())
+        {
+            if (KeyOf(rows.Current) is var key && KeyFamily.NamedTransaction.Matches(key))
+                found.Add(Encoding.UTF8.GetString(key[KeyFamily.NamedTransaction.Text.Length..]));
+        }
+        return found;
+    }
+
     /// <summary>False for a transaction that a restore does not need: a replicaset's bookkeeping, or its copy of global rows.</summary>
     public static bool ChangesRows(in LogTransaction transaction)
     {

@@ -12,11 +12,10 @@ namespace Picodata.Backup;
 /// G2 A bucket that two replicasets have is taken from a directory, not from the backup.
 /// G3 Rows that do not fit the newest definition of their table are left out, and reported.
 /// G4 A bucket that has moved to a replicaset without a directory comes from the backup of its former owner.
+/// G5 Transactions of PREPARE TRANSACTION are left out, and reported. Only the lost log says whether they have ended.
 /// </summary>
 public sealed class Salvage : IDisposable
 {
-    internal const string Remedy = "`restore --table` restores its earlier state";
-
     private readonly List<string> leftOut = [];
     private readonly ISalvageRules rules;
     private readonly CancellationToken cancel;
@@ -37,6 +36,9 @@ public sealed class Salvage : IDisposable
     public IReadOnlyList<string> LeftOut => leftOut;
 
     internal ReplayedRows Rows { get; } = new();
+
+    /// <summary>It names the backup, because the restored cluster soon has a newer one, which lacks these rows too.</summary>
+    private string Remedy => $"`restore --path {Point.Backup} --table` restores its earlier state";
 
     /// <summary>Throws <see cref="BackupException"/> or <see cref="CorruptionException"/> if the sources cannot be used.</summary>
     /// <param name="point">What <paramref name="search"/> has found.</param>
@@ -82,6 +84,8 @@ public sealed class Salvage : IDisposable
             $"everything that the home, {home.Name}, committed to its sharded rows after {RecoveryTarget.Format(sources.HomeTime)}. "
             + "Later transactions that also wrote elsewhere are partly restored");
         leftOut.AddRange(sources.LeftOut);
+        leftOut.AddRange(SchemaKeys.NamedTransactions(home.Rows).Select(name =>
+            $"prepared transaction \"{name}\": it may have ended since, and a second commit would overwrite newer rows"));
 
         IReadOnlyDictionary<uint, TableBuckets> maps = rules.BucketsOf(newest.Rows);
         Dictionary<uint, Func<ReadOnlySpan<byte>, bool>> missing = MissingBuckets(sources, maps);
@@ -92,7 +96,10 @@ public sealed class Salvage : IDisposable
         catalog.Restrict(space => !sharded.Contains(space));
         while (catalog.MoveNext())
         {
-            Rows.Add(catalog.SpaceId, catalog.Tuple);
+            if (!SchemaKeys.IsNamedTransaction(catalog.SpaceId, catalog.Tuple))
+            {
+                Rows.Add(catalog.SpaceId, catalog.Tuple);
+            }
         }
 
         Rows.OpenImage().Dispose();
@@ -175,7 +182,7 @@ public sealed class Salvage : IDisposable
         while (image.MoveNext())
         {
             bool isWanted = image.SpaceId == SystemSpaces.Schema
-                ? SchemaKeys.IsOwn(image.Tuple)
+                ? SchemaKeys.IsOwn(image.Tuple) && !SchemaKeys.IsNamedTransaction(image.SpaceId, image.Tuple)
                 : HasSequence(catalog, image.Tuple);
             if (isWanted && !Rows.HasKeyOf(image.SpaceId, image.Tuple))
             {
@@ -225,6 +232,7 @@ public sealed class Salvage : IDisposable
         var sieve = new RowSieve(newest, fitting.ConvertAll(one => one.Stored));
         var table = new SalvagedTable(id, map, current, sieve, Rows, cancel)
         {
+            Remedy = Remedy,
             Known = known,
             RowIdField = rules.RowIdFieldOf(newest),
             IsInBounds = isInBounds,

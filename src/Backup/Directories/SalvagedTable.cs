@@ -14,6 +14,9 @@ internal sealed class SalvagedTable(
 {
     private readonly HashSet<long> rowIds = [];
 
+    /// <summary>How to get rows that are left out.</summary>
+    public required string Remedy { get; init; }
+
     /// <summary>A directory has all rows of these buckets. Older rows of them have moved there, or were deleted.</summary>
     public HashSet<int> Known { get; init; } = [];
 
@@ -71,8 +74,8 @@ internal sealed class SalvagedTable(
 
         return
         [
-            .. Finding(unfit, $"{unfit} {rows}: they violate a NOT NULL or a unique key that was added later. {Salvage.Remedy}"),
-            .. Finding(outside, $"{outside} {rows}: they lie outside of the partition's later bounds. {Salvage.Remedy}"),
+            .. Finding(unfit, $"{unfit} {rows}: they violate a NOT NULL or a unique key that was added later. {Remedy}"),
+            .. Finding(outside, $"{outside} {rows}: they lie outside of the partition's later bounds. {Remedy}"),
             .. Finding(doubtful, $"later deletions among {doubtful} restored {rows}: their buckets were moving, and are empty elsewhere"),
         ];
     }

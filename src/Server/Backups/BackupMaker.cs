@@ -161,7 +161,8 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             MissingReplicasets = cut.Absent,
             Term = reign.Term,
             TermStart = reign.TermStart,
-            Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory)),
+            Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory))
+                with { AwaitedBackups = WaitingTables.BackupsIn(image) },
         };
         backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database), parts);
         var order = new BackupOrder(root, about, database.InstanceUuid, configured)
@@ -181,6 +182,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and can be restored only with --incomplete");
         }
 
+        remarks.AddRange(here.Config.ArchiveDir is null || !cut.HasParts ? [] : parts.DescribeMissingSpares(member.Model));
         if (!order.IsCopyOnly)
         {
             KeepLogForNext(database, made.Lsn, wish.IsIncremental);

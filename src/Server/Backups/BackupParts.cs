@@ -27,6 +27,14 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
 
     public static bool MayHoldRows(ClusterModel model, InstanceRow instance) => model.Tiers[instance.Tier].BucketCount > 0;
 
+    /// <summary>A warning for each replicaset that has no rows and no part. The replay of its archive has no start in this backup.</summary>
+    public IEnumerable<string> DescribeMissingSpares(ClusterModel model) => model.Instances.Values
+        .Where(instance => !instance.IsExpelled && MayHoldRows(model, instance) && model.ReignOf(instance.ReplicasetName) is not null)
+        .Select(instance => instance.ReplicasetName)
+        .Except([model.DataReplicaset, .. cut.Absent, .. positions.Parts.Select(part => part.Replicaset)])
+        .Select(name => $"replicaset {name} holds no rows and could not be reached. Make another backup when it is back: "
+            + "once it has rows, this backup may lead to no later point in time");
+
     /// <param name="remark">Receives what the administrator should know.</param>
     public IReadOnlyList<PartSource> Sources(Action<string> remark) =>
     [

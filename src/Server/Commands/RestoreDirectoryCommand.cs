@@ -48,7 +48,7 @@ internal static class RestoreDirectoryCommand
 
             DirectoryOutcome done = await restore.RunAsync(parsed.GetValue(Replace));
             progress.Dispose();
-            RestoreReport.TellRemarks(done.Remarks);
+            RestoreReport.TellRemarks([.. done.Remarks, .. UnusedArchive(config, wish, done)]);
             outcome.AddRange(done.Facts);
             outcome.AddRange(done.LeftOut.Select(finding => ("left_out", finding)));
             TellNextSteps(parsed, directory, done);
@@ -60,6 +60,13 @@ internal static class RestoreDirectoryCommand
             throw new InterruptedException($"{directory} is either unchanged or fully restored: run the command again");
         }
     }
+
+    /// <summary>A start makes a new cluster, whose first backup then hides the commits that were forgotten here.</summary>
+    private static string[] UnusedArchive(InstanceConfig? config, RestoreWish wish, DirectoryOutcome done) =>
+        config?.ArchiveDir is { } archive && wish is { Archives: [], Moment: null, IsStandby: false, LeavesRows: false } && !done.Joins
+            ? ["the commits after the backup are not restored, because --archive was not given. To get them, run the command again "
+                + $"with --archive {archive} --replace, before you start the instance"]
+            : [];
 
     private static RestoreWish ReadWish(ParseResult parsed, string[] archives, InstanceConfig? config) =>
         new(BackupPath.Full(parsed.GetValue(Source)!), archives, Moment(parsed, archives.Length > 0), BackupKeyOptions.Read(parsed))

@@ -32,6 +32,7 @@ internal static class RestoreRowsCommand
                 Console.Out.WriteLine($"{table.Name} has its {table.Rows} rows, compared by fingerprint {table.Fingerprint}");
             }
 
+            Console.Out.WriteLine("Make a backup now: those that this cluster has made so far do not hold these rows");
             return 0;
         }
         catch (Exception broken) when (broken is PgServerException or IOException)

@@ -3,6 +3,7 @@ using System.Text;
 using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.Server;
@@ -106,7 +107,8 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         return GiveUp(done, formerLsn) with { IsKept = isKept, Remarks = [.. done.Remarks, .. Omissions()] };
     }
 
-    private Restoration Restoration() => restoration ??= new(Environment, NewUuid, progress) { Keys = wish.Keys };
+    private Restoration Restoration() =>
+        restoration ??= new(Environment, NewUuid, progress) { Keys = wish.Keys, AwaitedIn = WaitingTables.BackupsIn };
 
     /// <summary>The cookie is missing only if the source had one and the directory has none.</summary>
     private IEnumerable<string> Omissions() => restoration?.Omitted is not { } omitted ? [] : (omitted with

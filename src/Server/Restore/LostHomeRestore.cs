@@ -42,10 +42,10 @@ internal sealed class LostHomeRestore(IFileSystem files, RestoreWish wish, Resto
         }
 
         await using LocalSql sql = await LocalSql.OpenAsync(await restoration.OpenAsync(place, stop), stop);
-        IReadOnlyList<string> moved = await SequenceAdvance.RunAsync(sql, stop);
-        return moved.Count == 0
-            ? done
-            : done with { Text = $"{done.Text}\nThese sequences were moved past the values in their columns: {string.Join(", ", moved)}" };
+        (string[] moved, string[] unknown) = await SequenceAdvance.RunAsync(sql, stop);
+        string report = $"\nThese sequences were moved past the values in their columns: {string.Join(", ", moved)}";
+        string warning = $"these sequences fill no known column, and may repeat values; check them: {string.Join(", ", unknown)}";
+        return done with { Text = done.Text + (moved.Length > 0 ? report : ""), Remarks = unknown.Length > 0 ? [warning] : [] };
     }
 
     /// <summary>The archives and backups that could not be used.</summary>

@@ -7,7 +7,8 @@ internal static class RestoreReport
     public const int Incomplete = 3;
 
     /// <summary>The advice when data are missing and <c>--incomplete</c> was not given.</summary>
-    public const string AskForLess = "Supply the missing files, or add --incomplete to restore what is available, with exit code 3";
+    public const string AskForLess = "Supply any missing files, or choose a point that `picodata backup window` lists. "
+        + "Or add --incomplete to restore what is available, with exit code 3";
 
     public static void TellRemarks(IEnumerable<string> remarks)
     {

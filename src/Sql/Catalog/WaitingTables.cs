@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -9,7 +10,7 @@ namespace Picodata.Sql;
 /// W2 A foreign key does not look into it, and no statement but DROP changes its definition.
 /// W3 A table waits from before its first session on, so no cached plan is older than the mark.
 /// </summary>
-internal static class WaitingTables
+public static class WaitingTables
 {
     /// <summary>The name of a staged table begins with this. Versions before 0.3.0 also renamed tables that wait for a backup.</summary>
     public const string Prefix = "restoring_";
@@ -20,10 +21,17 @@ internal static class WaitingTables
     private const string OlderMark = AwaitsRowsMark + " --path .../";
 
     /// <summary>The backup that a table waits for; null for a table that has its rows.</summary>
-    public static string? BackupOf(string name, TableExtras extras) => extras.AwaitedBackup
+    internal static string? BackupOf(string name, TableExtras extras) => extras.AwaitedBackup
         ?? (name.StartsWith(Prefix, StringComparison.Ordinal) && extras.Comment?.StartsWith(OlderMark, StringComparison.Ordinal) == true
             ? extras.Comment[OlderMark.Length..].Split(' ')[0]
             : null);
+
+    /// <summary>The names of the backups whose rows the tables of an image wait for.</summary>
+    public static IReadOnlyList<string> BackupsIn(DatabaseImage image) =>
+    [
+        .. image.Schema.Spaces.Select(space => BackupOf(space.Name, TableExtras.In(image, space.Id))).OfType<string>()
+            .Where(backup => backup.Length > 0).Distinct(),
+    ];
 
     /// <summary>Throws 55000 for a table that waits.</summary>
     public static void RequireRows(Relation relation)

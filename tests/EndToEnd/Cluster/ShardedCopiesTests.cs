@@ -97,6 +97,47 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_homes_backup_brings_back_no_old_sequence_value_and_no_ended_transaction()
+    {
+        await cluster.Home.ScalarAsync("ALTER SYSTEM SET max_prepared_transactions = 2");
+        await cluster.Home.ScalarAsync("""
+            CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_2; CREATE SEQUENCE a; CREATE SEQUENCE b; CREATE SEQUENCE c;
+            CREATE DOMAIN plain AS bigint; CREATE DOMAIN nested AS plain; CREATE DOMAIN drawn AS int DEFAULT nextval('c');
+            CREATE TABLE s.t (id int PRIMARY KEY, a numeric DEFAULT nextval('a'), b nested DEFAULT nextval('b'), c drawn, v int);
+            CREATE SEQUENCE s.own OWNED BY s.t.id; CREATE SEQUENCE free; CREATE TABLE keyless (n int)
+            """);
+        await cluster.UntilPlacedAsync();
+        await cluster.Home.ScalarAsync("INSERT INTO s.t (id, v) VALUES (1, 0); INSERT INTO s.t VALUES (0, 'NaN', 0, 0, 0)");
+        await cluster.Home.ScalarAsync("BEGIN; UPDATE s.t SET v = 1 WHERE id = 1; PREPARE TRANSACTION 'x'");
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.Home.ScalarAsync("COMMIT PREPARED 'x'");
+        await cluster.Home.ScalarAsync("INSERT INTO s.t (id) SELECT generate_series(2, 200)");
+        cluster.Kill();
+
+        (InstanceProcess restored, string output) = await cluster.RestoreAsync(
+            "restored", 3, "restore", "--path", cluster.Backups, "--incomplete", "--with-directory", cluster.Processes["i2"].Directory);
+
+        Assert.Contains("prepared transaction \"x\": it may have ended since", output, StringComparison.Ordinal);
+        Assert.Equal(0L, await restored.ScalarAsync("SELECT count(*) FROM pg_prepared_xacts"));
+        Assert.Equal("201 201 201", await restored.ScalarAsync("INSERT INTO s.t (id) VALUES (201) RETURNING concat_ws(' ', a, b, c)"));
+        Assert.Equal(201L, await restored.ScalarAsync("SELECT nextval('s.own')"));
+        Assert.Matches(@"check them: free in \w+\n", output);
+    }
+
+    [Fact]
+    public async Task A_backup_warns_of_a_replicaset_without_rows_that_is_away()
+    {
+        await cluster.Home.ScalarAsync("UPDATE _pico_replicaset SET weight = 0 WHERE name = 'default_2'");
+        await cluster.Processes.UntilAsync("default_2 is drained", async () => await cluster.Home.ScalarAsync(
+            "SELECT count(*) FROM _pico_bucket WHERE current_replicaset_name = 'default_2' OR state <> 'active'") is 0L);
+        string[] backup = ["backup", "create", Path.Combine(cluster.Home.Directory, "admin.sock")];
+        Assert.DoesNotContain("holds no rows", await Peer.PicodataAsync(0, backup), StringComparison.Ordinal);
+        cluster.Processes.Kill("i2");
+
+        Assert.Contains("replicaset default_2 holds no rows and could not", await Peer.PicodataAsync(0, backup), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_homes_backup_gives_rows_that_have_moved_or_were_altered_since()
     {
         await cluster.Home.ScalarAsync("CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_2");

@@ -33,7 +33,8 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
                 .FirstOrDefault(other => other.InputOids.SequenceEqual(inputs));
         if (now is not null && now.Body != past.Body)
         {
-            report.Note($"{one} has changed since: the stored values are the old ones, and new rows use the current function");
+            report.Note($"{one} has changed since: the stored values are the old ones, and new rows use the current function. "
+                + "Run REINDEX on each restored table whose indexes call it");
         }
 
         return now?.Oid;
