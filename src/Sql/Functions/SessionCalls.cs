@@ -15,10 +15,12 @@ internal static class SessionCalls
         "uuid_generate_v1", "uuid_generate_v1mc", "uuid_generate_v4", "pgp_sym_encrypt", "pgp_sym_encrypt_bytea",
     ];
 
+    public static bool IsHarmless(FunctionDef function) => function.StoredCall is null && Harmless.Contains(function.Name);
+
     /// <summary>Returns the body that calls of a function run.</summary>
     public static ScalarBody? Guard(FunctionDef function, ScalarBody? body)
     {
-        if (body is null || function is not { Volatility: Volatility.Volatile, StoredCall: null } || Harmless.Contains(function.Name))
+        if (body is null || function is not { Volatility: Volatility.Volatile, StoredCall: null } || IsHarmless(function))
         {
             return body;
         }

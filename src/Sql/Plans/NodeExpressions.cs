@@ -39,22 +39,6 @@ internal static class NodeExpressions
         _ => null,
     };
 
-    /// <summary>True when the node, or anything below it, calls a volatile function.</summary>
-    public static bool IsVolatile(PlanNode node)
-    {
-        IEnumerable<ResolvedFunction?> sets = StackGuard.Checked(node) switch
-        {
-            FunctionScanNode scan => scan.Functions.Select(function => function.SetReturning),
-            ProjectSetNode project => project.Items.Select(item => item.Function),
-            _ => [],
-        };
-        return sets.Any(function => function?.Volatility == Volatility.Volatile) || node.Children.Any(IsVolatile)
-            || (Of(node) ?? []).OfType<BoundExpression>().Any(expression => ExpressionRewriter.Any(expression, IsVolatilePart));
-    }
-
-    private static bool IsVolatilePart(BoundExpression part) =>
-        part is BoundCall { Function.Volatility: Volatility.Volatile } || (part is SubPlanExpression inner && IsVolatile(inner.Plan));
-
     private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundSortKey> keys) => keys.Select(key => key.Expression);

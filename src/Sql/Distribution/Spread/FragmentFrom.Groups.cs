@@ -16,12 +16,12 @@ internal sealed partial class FragmentFrom
     private static bool HasParts(AggregateCall call) => !call.Distinct && call.OrderBy.Count == 0 && MergingAggregates.Of(call.Function) is not null;
 
     /// <summary>SQL that makes an aggregate's result of the columns with its parts. It gives what <see cref="MergedAggregate.Merge"/> gives.</summary>
-    private static string? Merge(AggregateCall call, string[] parts) => call.Function.Name switch
+    private string? Merge(AggregateCall call, string[] parts) => call.Function.Name switch
     {
-        "count" or "sum" => $"CAST(sum({parts[0]}) AS {call.Type.Name})",
-        "avg" => $"sum({parts[0]}) / sum({parts[1]})",
+        "count" or "sum" => $"CAST({text.BuiltIn("sum")}({parts[0]}) AS {call.Type.Name})",
+        "avg" => $"{text.BuiltIn("sum")}({parts[0]}) / {text.BuiltIn("sum")}({parts[1]})",
         FingerprintState.Name => null,
-        var name => $"{name}({parts[0]})",
+        var name => $"{text.BuiltIn(name)}({parts[0]})",
     };
 
     /// <param name="node">Its row is the keys, then the aggregates.</param>
@@ -112,8 +112,10 @@ internal sealed partial class FragmentFrom
     private List<Selected> PartsOf(AggregateCall call, PlacedRows rows)
     {
         string? operands = text.Operands(call, rows);
-        return [.. MergingAggregates.Of(call.Function)!.Parts.Select(part =>
-            new Selected(operands is null ? null : part.Name == "sum" ? $"CAST(sum{operands} AS {part.Type.Name})" : part.Name + operands, part.Type))];
+        return [.. MergingAggregates.Of(call.Function)!.Parts.Select(part => new Selected(
+            operands is null ? null
+            : part.Name == "sum" ? $"CAST({text.BuiltIn("sum")}{operands} AS {part.Type.Name})"
+            : text.BuiltIn(part.Name) + operands, part.Type))];
     }
 
     private List<Selected> Whole(IReadOnlyList<AggregateCall> calls, PlacedRows rows) => [.. calls.Select(call => new Selected(

@@ -261,7 +261,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     private PlacedRows? Bring(PlanNode node)
     {
         SqlType[] types = [.. node.Columns.Select(column => column.Type)];
-        if (!types.All(text.CanCarry) || NodeExpressions.IsVolatile(node))
+        if (!types.All(text.CanCarry) || PlanCalls.HasEffects(node))
         {
             return null;
         }

@@ -142,7 +142,8 @@ internal sealed class FragmentQuery
             return null;
         }
 
-        BoundExpression[] parts = [.. merged.Parts.Select(part => (BoundExpression)new BoundSlot(Add(part.Name + operands, call.Name, part.Type), part.Type) { Name = call.Name })];
+        BoundExpression[] parts = [.. merged.Parts.Select(
+            part => new BoundSlot(Add(text.BuiltIn(part.Name) + operands, call.Name, part.Type), part.Type) { Name = call.Name })];
         return new AggregateCall(merged.Merge, parts, false, null, [], call.Name, call.Type);
     }
 

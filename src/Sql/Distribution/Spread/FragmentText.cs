@@ -55,6 +55,9 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
         Rows = _ => throw new InvalidOperationException("the relation only stands for a subquery while expressions are checked"),
     }).Range;
 
+    /// <summary>The name of a built-in aggregate. It gets its schema if a place could take it for a stored one.</summary>
+    public string BuiltIn(string name) => catalog.StoredRoutines.Has(name) ? $"pg_catalog.{name}" : name;
+
     /// <summary>What follows the name of an aggregate without DISTINCT and ORDER BY: arguments and FILTER. Null when they cannot be written.</summary>
     public string? Operands(AggregateCall call, PlacedRows rows)
     {

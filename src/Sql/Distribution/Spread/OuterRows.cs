@@ -37,12 +37,12 @@ internal sealed class OuterRows(Func<uint, bool> isSpread)
     public bool Serves(BoundExpression expression) =>
         ExpressionRewriter.Any(expression, part => part is SubPlanExpression inner && HasProbe(inner.Plan, inner.Bindings));
 
+    /// <summary>True when a probe can serve a part of a plan.</summary>
+    public bool HasProbe(PlanNode node, IReadOnlyList<OuterBinding> bindings) => bindings.Count > 0
+        && (ProbeOf(Core.StackGuard.Checked(node), bindings) is not null || node.Children.Any(child => HasProbe(child, bindings)));
+
     /// <summary>Marks the input if a probe needs it.</summary>
     public PlanNode Mark(PlanNode input) => window is null || input is PointGetNode or OneRowNode ? input : input with { Window = window };
-
-    /// <summary>True when a probe can serve a part of a plan.</summary>
-    private bool HasProbe(PlanNode node, IReadOnlyList<OuterBinding> bindings) => bindings.Count > 0
-        && (ProbeOf(Core.StackGuard.Checked(node), bindings) is not null || node.Children.Any(child => HasProbe(child, bindings)));
 
     private static bool IsPlain(PlanNode node) =>
         NodeExpressions.Of(node) is { } own && !Has(own.OfType<BoundExpression>(), part => part is SubPlanExpression);

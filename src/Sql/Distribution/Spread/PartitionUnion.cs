@@ -56,7 +56,7 @@ internal static class PartitionUnion
         };
     }
 
-    /// <summary>The LIMIT of each input, which the coordinator computes for a run. It is 0 where the operands rule a partition out.</summary>
+    /// <summary>The LIMIT of each input, computed by the coordinator. It is 0 where the operands rule a partition out.</summary>
     private static BoundCall Limits(PartitionScanNode node)
     {
         var function = new ResolvedFunction

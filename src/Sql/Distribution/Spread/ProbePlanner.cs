@@ -12,6 +12,9 @@ internal sealed class ProbePlanner(Func<uint, bool> isSpread, Func<PlanNode, boo
     /// <summary>What sets the cells of the correlated plan that is being rewritten; null outside of one.</summary>
     private (OuterRows Rows, IReadOnlyList<OuterBinding> Bindings)? outer;
 
+    /// <summary>True when the node is part of a correlated plan, and a probe can serve a scan below it.</summary>
+    public bool MayProbe(PlanNode node) => outer is var (_, bindings) && new OuterRows(isSpread).HasProbe(node, bindings);
+
     /// <summary>Returns null unless the node is part of a correlated plan, and a probe can serve it.</summary>
     public PlanNode? Probed(PlanNode node, bool isOrdered) => outer is var (rows, bindings) && rows.ProbeOf(node, bindings) is { } probe
         ? Correlated(node, isOrdered, null, []) with { Probe = probe }

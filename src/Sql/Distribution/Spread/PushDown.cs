@@ -47,11 +47,17 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Rewrite(PlanNode node, bool isOrdered)
     {
         StackGuard.Check();
-        return Probes.Probed(node, isOrdered) ?? Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
+
+        // The places and the coordinator would each compute a limit, and get different ones.
+        return node is LimitNode or TopNNode && NodeExpressions.Of(node)!.OfType<BoundExpression>().Any(PlanCalls.IsVolatile)
+            ? Inputs(node, isOrdered)
+            : Probes.Probed(node, isOrdered) ?? Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
     }
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
+        // Over partitions, its fragment would cost a round trip for each outer row, as a window's would. The scans may get probes instead.
+        DistinctOnNode when Probes.MayProbe(node) => null,
         AggregateNode or DistinctNode or DistinctOnNode or TopNNode or LimitNode { TieKeys: null, Count: not null }
             when KnowDefinitions && SpreadPartitions.Below(node, isSpread, IsCommitted) is { } partitions =>
             partitions.Rewrite(scan => FragmentQuery.OfScan(scan, catalog, allKnow), isOrdered),
@@ -87,7 +93,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        _ when !KnowDefinitions => null,
+        _ when !KnowDefinitions || (Source(node) is WindowNode && Probes.MayProbe(node)) => null,
         _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode { Range.MovesNulls: false } =>
             node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId)
@@ -216,13 +222,17 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>Which rows are the first is a matter of the input's order.</summary>
     private PlanNode? Limit(LimitNode node)
     {
-        if (Selection(node.Input) is not { } query)
+        // A place would also compute the outputs of rows beyond the limit, and could fail there.
+        ProjectNode? late = node.Input is ProjectNode project && project.Outputs.Any(output => output.Expression is not BoundSlot)
+            && !project.Outputs.Any(output => ExpressionRewriter.Any(output.Expression, part => part is SubPlanExpression)) ? project : null;
+        if (Selection(late?.Input ?? node.Input) is not { } query)
         {
             return null;
         }
 
         int width = query.Width;
-        return Together(query, node with { Input = Cut(query.Node(query.AddOrder(), isMerged: true, limit: query.Limit(node.Count!, node.Offset)), width) }, node, isOrdered: true);
+        PlanNode rows = Cut(query.Node(query.AddOrder(), isMerged: true, limit: query.Limit(node.Count!, node.Offset)), width);
+        return Together(query, node with { Input = late is null ? rows : late with { Input = rows } }, node, isOrdered: true);
     }
 
     /// <summary>The same node over inputs that were looked at.</summary>

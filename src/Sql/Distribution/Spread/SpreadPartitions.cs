@@ -24,7 +24,8 @@ internal sealed class SpreadPartitions
         return (project?.Input ?? input) is PartitionScanNode partitions
             && partitions.Holders.Any(holder => isSpread(holder.Table.SpaceId))
             && partitions.Inputs.All(scan => scan is FullScanNode or IndexScanNode { Range.MovesNulls: false }
-                && ((TableScanNode)scan).Table is { Spread: not null } table && isCommitted(table))
+                && ((TableScanNode)scan).Table is { Spread: not null } table && isCommitted(table)
+                && (isSpread(table.SpaceId) || !HasLocale(scan)))
                 ? new SpreadPartitions(node, project, partitions)
                 : null;
     }
@@ -57,6 +58,9 @@ internal sealed class SpreadPartitions
             _ => (LimitNode)node with { Input = project is null ? all : project with { Input = all } },
         };
     }
+
+    /// <summary>A partition without a map may be read by an index in a language's order. A fragment cannot name that order.</summary>
+    private static bool HasLocale(PlanNode scan) => scan is IndexScanNode ranged && ranged.Index.Parts.Any(part => part.Locale is not null);
 
     private static PlanNode InGroupOrder(AggregateNode groups, bool isNeeded) => !isNeeded ? groups
         : new SortNode(groups, [.. groups.Keys.Select(key => new BoundSortKey(key.Expression, false, true))])

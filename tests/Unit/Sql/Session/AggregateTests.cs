@@ -96,6 +96,9 @@ public sealed class AggregateTests : IAuditLog
         await places.SpreadAsync();
         Assert.True(places.RowsElsewhere > 0);
         Assert.Equal("(140)", await client.RunAsync("select public.max(id) from m"));
+        Assert.Equal("(40)", await client.RunAsync("select pg_catalog.max(id) from m"));
+        const string Groups = "select sum(n) from (select pg_catalog.max(id) n from m group by id % 20) q";
+        Assert.Equal("(610)", await client.RunAsync(Groups));
         Assert.Equal("(120) (120)", await client.RunAsync("select public.max(id) from m group by g"));
         Assert.Equal("(102)", await client.RunAsync("select public.max(distinct g) from m"));
         Assert.Equal(

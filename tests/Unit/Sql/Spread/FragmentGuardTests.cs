@@ -75,6 +75,83 @@ public sealed class FragmentGuardTests
         Assert.Matches(@"SELECT count\(\*\) .* WHERE ", plan);
     }
 
+    [Theory]
+    [InlineData("t where now() > coalesce((select to_timestamp(max(code)) from p), now())", @"SELECT max\(")]
+    [InlineData("t join g on g.id = t.a where g.id > random()", @"SELECT count\(\*\) .* JOIN ")]
+    public async Task The_guards_leave_the_large_reads_at_the_places(string from, string fragment)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        Assert.Matches(fragment, await twins.Spread.LinesAsync($"explain (costs off) select count(*) from {from}"));
+    }
+
+    [Theory]
+    [InlineData("select distinct on (v) id from r where k = p.id order by v, id")]
+    [InlineData("select rank() over (order by v) from r where k = p.id")]
+    public async Task Partitions_under_a_correlated_query_are_asked_for_many_rows_at_once(string inner)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create table r (id int primary key, k int, v int) partition by range (id); create index on r (k);
+            create table r0 partition of r for values from (0) to (500); create table r1 partition of r default;
+            insert into r select i, i % 100, i % 3 from generate_series(1, 1000) i
+            """);
+        await twins.SpreadAsync();
+
+        Assert.InRange(await twins.CountCallsAsync($"select count(*) from p, lateral ({inner}) x"), 1, 90);
+    }
+
+    [Theory]
+    [InlineData("select count(*) from p where now() + interval '1 day' * (select max(a) - 1150 from t where k = p.id) > now()")]
+    [InlineData("select json_build_object('n', (select count(*) from t where k = p.id)) from p where id < 20 order by id")]
+    [InlineData("select id, (select count(*) from t where k = p.id) || ' orders' from p where id < 20 order by id")]
+    [InlineData("select count(*) from p where concat(id in (select k from t where a < 9)) = 't'")]
+    public async Task A_stable_call_over_a_subquery_that_needs_the_row_is_no_constant(string sql)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("select id from p order by id limit nextval('s')")]
+    [InlineData("select id from p order by code desc limit 1 offset nextval('s')")]
+    public async Task A_volatile_limit_is_computed_once(string sql)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create sequence s start 5");
+
+        await twins.RunAsync(sql);
+
+        Assert.Equal("(5)", await twins.RunAsync("select currval('s')"));
+    }
+
+    [Fact]
+    public async Task Outputs_beyond_the_limit_are_not_computed()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        Assert.Equal("(1)", await twins.RunAsync("select 1 / (1 - sign(id)::int) from p order by id limit 1"));
+    }
+
+    [Fact]
+    public async Task A_partition_that_is_not_spread_yet_is_compared_in_its_own_language()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        Assert.SkipUnless(await twins.RunAsync("select 'a' < 'B' collate \"en-US-x-icu\"") == "(t)", "ICU is not installed");
+        await twins.RunAsync("""
+            create table n (id int primary key, name text collate "en-US-x-icu") partition by range (id); create index on n (name);
+            create table n1 partition of n for values from (0) to (1000); insert into n select i, 'z' || i from generate_series(1, 200) i
+            """);
+        await twins.SpreadAsync();
+        await twins.RunAsync("""
+            create table n2 partition of n for values from (1000) to (2000);
+            insert into n select i, case when i < 1003 then 'Bob' else 'z' || i end from generate_series(1000, 1500) i
+            """);
+
+        Assert.Equal("(3)", await twins.RunAsync("select count(*) from n where name >= 'b' and name < 'c'"));
+    }
+
     /// <summary>The time of planning used to double with each join, so this took days.</summary>
     [Fact]
     public async Task Many_global_tables_are_joined_to_a_spread_one()
