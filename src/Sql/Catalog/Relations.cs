@@ -351,7 +351,8 @@ public sealed class TableDef : Relation
 
     public TableIndex? PrimaryIndex => Indexes.Count > 0 && Indexes[0].IsPrimary ? Indexes[0] : null;
 
-    public bool IsInUniqueKey(int ordinal) => Indexes.Any(index => index.IsUnique && index.Parts.Any(part => part.Ordinal == ordinal));
+    public bool IsInUniqueKey(int ordinal) => Holders.Any(holder => holder.Indexes.Any(index => index.IsUnique
+        && index.Parts.Any(part => holder.Columns[part.Ordinal].Name == Columns[ordinal].Name)));
 
     /// <summary>Null unless it is a materialized view.</summary>
     internal MaterializedView? Materialized { get; init; }

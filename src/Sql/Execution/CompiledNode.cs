@@ -6,6 +6,8 @@ namespace Picodata.Sql.Execution;
 /// <summary>A plan node whose expressions are compiled: makes the running form for an execution. Immutable.</summary>
 internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSource> open, int[] freeCells, bool isVolatile, int[] workTables)
 {
+    private bool? runsRoutine;
+
     public PlanNode Node { get; } = node;
 
     /// <summary>The expressions of a projection; empty for other nodes.</summary>
@@ -16,6 +18,9 @@ internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSour
 
     /// <summary>True when running it again may give something else: volatile functions inside.</summary>
     public bool IsVolatile { get; } = isVolatile;
+
+    /// <inheritdoc cref="PlanCalls.RunsRoutineBetweenRows"/>
+    public bool RunsRoutineBetweenRows => runsRoutine ??= IsVolatile && PlanCalls.RunsRoutineBetweenRows(Node);
 
     /// <summary>True when it reads a recursive union, which may have no end.</summary>
     public bool IsRecursive { get; init; }

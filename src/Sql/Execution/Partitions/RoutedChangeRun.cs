@@ -39,13 +39,32 @@ internal sealed class RoutedChangeRun(RoutedChangeShape shape, ExecutionContext 
 {
     private readonly Dictionary<Partition, ChangeRun> leaves = [];
 
+    /// <summary>The runs that may have rows in a batch, in the order of their first such rows.</summary>
+    private readonly List<ChangeRun> waiting = [];
+
     public override long AffectedRows => leaves.Values.Sum(run => run.AffectedRows);
 
     public override Task? ChangeMatched(Datum[] row, ReadOnlySpan<byte> latest) => RunOf(row)!.ChangeMatched(row, latest);
 
-    public override Task? Take(RowSource source) => RunOf(source.Row)?.Take(source);
+    public override Task? Take(RowSource source)
+    {
+        ChangeRun? run = RunOf(source.Row);
+        if (run is not null && Context.Spread is not null && !waiting.Contains(run))
+        {
+            waiting.Add(run);
+        }
 
-    public override Task? Complete() => leaves.Values.Select(run => run.Complete()).FirstOrDefault(wait => wait is not null);
+        return run?.Take(source);
+    }
+
+    public override Task? Complete() => CompleteOthers(null);
+
+    private Task? CompleteOthers(ChangeRun? current)
+    {
+        Task? wait = waiting.Where(run => run != current).Select(run => run.Complete()).FirstOrDefault(wait => wait is not null);
+        waiting.RemoveAll(run => run != current);
+        return wait;
+    }
 
     private ChangeRun? RunOf(Datum[] row)
     {
@@ -56,7 +75,7 @@ internal sealed class RoutedChangeRun(RoutedChangeShape shape, ExecutionContext 
 
         if (!leaves.TryGetValue(leaf, out ChangeRun? run))
         {
-            leaves.Add(leaf, run = new ChangeRun(shape.Of(leaf), Context));
+            leaves.Add(leaf, run = new ChangeRun(shape.Of(leaf), Context) { Earlier = Context.Spread is null ? null : CompleteOthers });
             run.ReturnInto(this);
         }
 

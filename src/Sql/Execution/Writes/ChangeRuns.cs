@@ -47,6 +47,9 @@ internal sealed class ChangeRun : ChangingRun
         batch = FoundRows.Of(shape.Target.SpaceId, context);
     }
 
+    /// <summary>Completes the batches of other partitions, whose rows were found before those that this run is about to change.</summary>
+    public Func<ChangeRun, Task?>? Earlier { get; init; }
+
     public override bool HasPending => updates is { IsEmpty: false };
 
     public override Task? Take(RowSource source)
@@ -60,11 +63,13 @@ internal sealed class ChangeRun : ChangingRun
 
         if (batch is null)
         {
-            return LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
+            return Earlier?.Invoke(this) ?? LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest)
+                ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
         }
 
+        // A volatile function in the condition must see the changes of the rows before its own.
         batch.Add(KeptRows.Take(source), key.Written);
-        return batch.IsFull ? Complete() : null;
+        return batch.IsFull || shape.Rows.Source.RunsRoutineBetweenRows ? Earlier?.Invoke(this) ?? Complete() : null;
     }
 
     public override Task? Complete() =>
