@@ -356,7 +356,21 @@ internal sealed class PrimaryReign : IDisposable
     /// <summary>Completes when the whole in-sync set holds everything up to an LSN, also when it is too small for commits, or the lease is over; cancelled when the term ends first.</summary>
     public Task WaitHeldAsync(long lsn, CancellationToken cancel) => WaitAsync(lsn, isCommit: false, cancel);
 
-    private async Task WaitAsync(long lsn, bool isCommit, CancellationToken cancel)
+    /// <summary>As <see cref="WaitHeldAsync"/>, for a commit that holds locks meanwhile. A replica that is too slow for it leaves the set.</summary>
+    public Task WaitReliedOnAsync(long lsn, CancellationToken cancel) => WaitAsync(lsn, isCommit: false, cancel, time.GetTimestamp());
+
+    /// <summary>Cancels the calls of <see cref="WaitReliedOnAsync"/> that wait now.</summary>
+    public void CancelReliedOn()
+    {
+        lock (sync)
+        {
+            foreach (Waiter waiter in waiters.Where(waiter => waiter.ReliedOnSince is not null))
+                waiter.Done.TrySetCanceled();
+            waiters.RemoveAll(waiter => waiter.ReliedOnSince is not null);
+        }
+    }
+
+    private async Task WaitAsync(long lsn, bool isCommit, CancellationToken cancel, long? reliedOnSince = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (sync)
@@ -365,7 +379,7 @@ internal sealed class PrimaryReign : IDisposable
                 return;
             if (frozen)
                 throw new OperationCanceledException("the term has ended");
-            waiters.Add(new Waiter(lsn, isCommit, done));
+            waiters.Add(new Waiter(lsn, isCommit, done, reliedOnSince));
         }
         await done.Task.WaitAsync(cancel).ConfigureAwait(false);
     }
@@ -465,6 +479,8 @@ internal sealed class PrimaryReign : IDisposable
         TimeSpan owes = time.GetElapsedTime(replica.OwesSince);
         if (owes > options.ReplicationTimeout)
             return $"it has acknowledged nothing for {owes.TotalSeconds:F1} s";
+        if (waiters.Exists(waiter => waiter.Lsn > replica.Acknowledged && waiter.ReliedOnSince is { } since && time.GetElapsedTime(since) > options.ReplicationTimeout))
+            return "it is too far behind for a commit on several replicasets";
         if (replica.Feed is not null)
             return null;
         // who has not come yet in this term may not have heard of it yet
@@ -491,7 +507,7 @@ internal sealed class PrimaryReign : IDisposable
     }
 
     /// <param name="IsCommit">It waits for the commit index, else for what the set holds.</param>
-    private readonly record struct Waiter(long Lsn, bool IsCommit, TaskCompletionSource Done);
+    private readonly record struct Waiter(long Lsn, bool IsCommit, TaskCompletionSource Done, long? ReliedOnSince);
 
     private sealed class ReplicaState(string name, Guid uuid)
     {

@@ -76,6 +76,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         database.SetCommitGate(database.LogLsn);
         database.SetLogListener(this);
         database.PinLog(() => primary?.NeededAfter);
+        database.SetReplicaWait(options.IsAsync ? WaitForReplicasAsync : null);
         ticker.Start();
         negotiating = Task.Run(NegotiateAsync);
     }
@@ -282,6 +283,15 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         {
             transition.Release();
         }
+    }
+
+    private async Task WaitForReplicasAsync(CancellationToken cancel)
+    {
+        Task held = primary?.WaitReliedOnAsync(database.SyncedLogLsn, cancel) ?? Task.FromCanceled(new CancellationToken(canceled: true));
+        await held.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        if (!held.IsCompletedSuccessfully)
+            throw new DbException(SqlStates.StatementCompletionUnknown, "it is not known whether the replicas have the commit: this instance has lost its term or its lease");
     }
 
     /// <summary>A number about 1, so that members do not come back all at once.</summary>

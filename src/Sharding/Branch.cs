@@ -351,7 +351,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
             await PoolThread.Anew;
         long number = await reign.Parts.PrepareAsync(promise, transaction).ConfigureAwait(false);
         preparedAs = promise.Id;
-        await ReadWait.Retriable(database.WaitDurableAsync(number, statement)).ConfigureAwait(false);
+        await ReadWait.Retriable(database.WaitReplicatedAsync(number, statement)).ConfigureAwait(false);
     }
 
     public async ValueTask<Task> CommitPreparedAsync()

@@ -23,7 +23,7 @@ internal sealed class Decision(Guid id, IReadOnlyList<string> places)
     /// <summary>An owner was told that it will not be committed.</summary>
     public bool IsRefused { get; set; }
 
-    public TaskCompletionSource<bool> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<bool> Outcome { get; set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
 /// <summary>
@@ -135,11 +135,23 @@ internal sealed class Decisions : IDecisions
         decision.Outcome.TrySetResult(false);
     }
 
-    /// <summary>Nobody here knows whether the row survives: the next reign will.</summary>
+    /// <summary>Nobody here knows whether the row survives: the next reign will, or this one if it goes on.</summary>
     public static void Lost(Decision decision)
     {
         decision.Outcome.TrySetException(new DbException(SqlStates.StatementCompletionUnknown, $"the outcome of transaction {decision.Id} is unknown until the replicaset that decides it has a new primary"));
         _ = decision.Outcome.Task.Exception; // nobody may ever ask
+    }
+
+    /// <summary>
+    /// For a decision that was <see cref="Lost"/>, once this primary's whole log is acknowledged again. Returns whether it has the row.
+    /// </summary>
+    public bool Recover(Decision decision)
+    {
+        bool isStored = StoredIn(home).Exists(stored => stored.Id == decision.Id);
+        lock (gate)
+            decision.Outcome = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        (isStored ? (Action<Decision>)Committed : Failed)(decision);
+        return isStored;
     }
 
     /// <summary>An owner has its part in its acknowledged log.</summary>
@@ -196,7 +208,7 @@ internal sealed class Decisions : IDecisions
     {
         try
         {
-            await home.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
+            await home.WaitReplicatedAsync(number, CancellationToken.None).ConfigureAwait(false);
             foreach (Decision decision in found)
                 Committed(decision);
         }

@@ -58,6 +58,17 @@ public sealed partial class Database
     /// <summary>Lets commits up to this LSN be acknowledged, those that are not synced yet as soon as they are.</summary>
     public void ReleaseCommitsUpTo(long lsn) => pipeline.Release(lsn);
 
+    /// <summary>Sets how <see cref="WaitReplicatedAsync"/> waits until the replicas that may take over have the log so far.</summary>
+    /// <param name="wait">Null where every commit waits for them.</param>
+    public void SetReplicaWait(Func<CancellationToken, Task>? wait) => pipeline.ReplicaWait = wait;
+
+    /// <summary>As <see cref="WaitDurableAsync"/>, for a commit that another replicaset relies on. No failover may lose it.</summary>
+    public async ValueTask WaitReplicatedAsync(long number, CancellationToken cancel)
+    {
+        await WaitDurableAsync(number, cancel).ConfigureAwait(false);
+        await (pipeline.ReplicaWait?.Invoke(cancel) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
     /// <summary>All who wait for commits made so far that are not acknowledged get 40003: whether these survive is for others to decide.</summary>
     public void FailUnacknowledged(string reason) => pipeline.FailUnacknowledged(new DbException(
         SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "check whether its changes are present before you run it again"));

@@ -112,27 +112,20 @@ public static class BucketAssignment
     public static ProposalBuilder Note(ClusterModel model, IReadOnlyDictionary<string, IReadOnlyCollection<(long First, long Last, string Owner)>> arrived, Holdings holdings)
     {
         var rows = new ProposalBuilder(model);
-        var owners = new HashSet<string>(holdings.Replicasets.Concat(holdings.Placements), StringComparer.Ordinal);
         foreach (TierRow one in model.Tiers.Values)
         {
-            ImmutableArray<BucketRow> now = [.. model.Buckets.Where(row => row.Tier == one.Name)];
-            if (arrived.TryGetValue(one.Name, out IReadOnlyCollection<(long First, long Last, string Owner)>? ranges))
+            if (arrived.ContainsKey(one.Name))
             {
-                now = Merge(now.SelectMany(row => Arrive(row, ranges)));
-                Replace(rows, model, one.Name, now);
+                Replace(rows, model, one.Name, BucketsOf(model, one.Name, arrived));
             }
 
-            if (one.Name == model.HomeTier || holdings.Tiers.Contains(one.Name))
-            {
-                owners.UnionWith(now.SelectMany(row => new[] { row.CurrentReplicaset, row.Owner }));
-            }
-            else
+            if (!HasTables(model, one.Name, holdings))
             {
                 rows.DeleteProperty(ClusterModel.TablesKey(one.Name));
             }
         }
 
-        foreach (string left in model.OtherHolders.Where(name => !owners.Contains(name)))
+        foreach (string left in Emptied(model, arrived, holdings))
         {
             rows.DeleteProperty(ClusterModel.RowsKey(left));
         }
@@ -143,6 +136,23 @@ public static class BucketAssignment
         }
 
         return rows;
+    }
+
+    /// <summary>The replicasets that count as holding rows, and of which <see cref="Note"/> says that they have none.</summary>
+    public static IEnumerable<string> Emptied(
+        ClusterModel model, IReadOnlyDictionary<string, IReadOnlyCollection<(long First, long Last, string Owner)>> arrived,
+        Holdings holdings) => model.OtherHolders.Except(holdings.Replicasets).Except(holdings.Placements).Except(
+            model.Tiers.Keys.Where(tier => HasTables(model, tier, holdings)).SelectMany(tier => BucketsOf(model, tier, arrived))
+                .SelectMany(row => new[] { row.CurrentReplicaset, row.Owner }));
+
+    private static bool HasTables(ClusterModel model, string tier, Holdings holdings) =>
+        tier == model.HomeTier || holdings.Tiers.Contains(tier);
+
+    private static ImmutableArray<BucketRow> BucketsOf(
+        ClusterModel model, string tier, IReadOnlyDictionary<string, IReadOnlyCollection<(long First, long Last, string Owner)>> arrived)
+    {
+        IEnumerable<BucketRow> rows = model.Buckets.Where(row => row.Tier == tier);
+        return arrived.GetValueOrDefault(tier) is { } ranges ? Merge(rows.SelectMany(row => Arrive(row, ranges))) : [.. rows];
     }
 
     /// <summary>All rows of a tier become these.</summary>

@@ -6,7 +6,7 @@ using Picodata.Sql.SystemViews;
 
 namespace Picodata.Server;
 
-/// <summary>The rows of <c>_pico_in_doubt</c>: asks the primaries of all replicasets that may have rows.</summary>
+/// <summary>Asks the primaries of all replicasets that may have rows for their prepared parts, as <c>_pico_in_doubt</c> does.</summary>
 internal sealed class WaitingParts(InstanceContext here, Membership member)
 {
     /// <summary>Also reaches this instance itself, where it is such a primary.</summary>
@@ -33,6 +33,16 @@ internal sealed class WaitingParts(InstanceContext here, Membership member)
         ];
 
         string DeciderOf(WaitingPart part) => part.Decider.Length == 0 ? model.DataReplicaset! : part.Decider;
+    }
+
+    /// <summary>Those of some replicasets without rows that decide a prepared part at another. All, while another is silent.</summary>
+    public async Task<string[]> FindDecidersAsync(string[] empty, CancellationToken cancel)
+    {
+        // Before that version, only the home decides.
+        (List<OwnerDoubts> heard, List<DbException> silent) = member.AllKnowClusterRestores()
+            ? await Calls.AskAsync(member.Model.OtherHolders.Except(empty), "", cancel).ConfigureAwait(false)
+            : ([], []);
+        return silent.Count > 0 ? empty : [.. empty.Intersect(heard.SelectMany(owner => owner.Parts).Select(part => part.Decider))];
     }
 
     private string? AddressOf(string replicaset) =>

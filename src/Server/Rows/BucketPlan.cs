@@ -31,6 +31,9 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
         }
     }
 
+    /// <summary>Gives those of some replicasets without rows that a prepared part elsewhere may still have to ask.</summary>
+    public required Func<string[], CancellationToken, Task<string[]>> FindDeciders { get; init; }
+
     /// <inheritdoc/>
     public bool HasOtherHolders => ClusterModel.From(catalog.Image).OtherHolders.Any();
 
@@ -82,14 +85,21 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     public async ValueTask NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> arrived, CancellationToken cancel)
     {
         var ranges = arrived.ToDictionary(pair => pair.Key, pair => (IReadOnlyCollection<(long, long, string)>)[.. pair.Value.Select(range => ((long)range.First, (long)range.Last, range.Owner))], StringComparer.Ordinal);
-        if (BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, await look(cancel)).IsEmpty)
+        ClusterModel model = ClusterModel.From(catalog.Image);
+        Holdings holdings = await look(cancel);
+
+        // A replicaset without rows can be expelled, and nobody could ask it for its decisions then.
+        string[] empty = [.. BucketAssignment.Emptied(model, ranges, holdings)];
+        string[] needed = [.. model.OtherHolders.Except(empty), .. empty.Length == 0 ? [] : await FindDeciders(empty, cancel)];
+        Holdings Keeping(Holdings found) => found with { Replicasets = [.. found.Replicasets, .. needed] };
+        if (BucketAssignment.Note(model, ranges, Keeping(holdings)).IsEmpty)
         {
             return;
         }
 
         // a table that is being made has its places already, and nobody sees it yet
         using IDisposable? held = await holdTables(cancel);
-        if (held is not null && BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, await look(cancel)) is { IsEmpty: false } rows)
+        if (held is not null && BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, Keeping(await look(cancel))) is { IsEmpty: false } rows)
         {
             try
             {

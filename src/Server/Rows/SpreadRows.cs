@@ -57,7 +57,10 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         ILogger words = here.Loggers.CreateLogger("Sharding");
         var owners = new Owners(here.Network, options, words);
         Coordination? coordination = null;
-        var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.Coordinator.HoldTablesAsync(cancel));
+        var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.Coordinator.HoldTablesAsync(cancel))
+        {
+            FindDeciders = new WaitingParts(here, member).FindDecidersAsync,
+        };
         var environment = new CoordinatorEnvironment
         {
             Time = here.Time,

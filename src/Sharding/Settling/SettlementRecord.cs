@@ -44,7 +44,7 @@ internal static class SettlementRecord
         }
 
         transaction.EndStatement();
-        await home.WaitDurableAsync(transaction.Commit(), CancellationToken.None).ConfigureAwait(false);
+        await home.WaitReplicatedAsync(transaction.Commit(), CancellationToken.None).ConfigureAwait(false);
     }
 
     private static byte[] Row(string key, string name, Dictionary<Guid, bool> outcomes)

@@ -148,7 +148,7 @@ internal sealed class Decider
             if (!PlantedBugs.TellsUnsyncedDecision)
 #endif
             {
-                await Database.WaitDurableAsync(number, work.Life).ConfigureAwait(false);
+                await Database.WaitReplicatedAsync(number, work.Life).ConfigureAwait(false);
             }
 
             decisions.Committed(decision);
@@ -172,17 +172,31 @@ internal sealed class Decider
         return found.Places.Select(place => tell(place, found.Id)).ToArray();
     });
 
+    /// <summary>A primary that has lost its lease fails its waits, but it may get the lease back. It then has to decide.</summary>
+    private async Task<Task<bool>[]> TellLostAsync(Decision decision)
+    {
+        while (decision.Outcome.Task.IsFaulted)
+        {
+            await wire.Time.WaitAsync(wire.Pause, work.Life).ConfigureAwait(false);
+            Task acknowledged = Database.WaitReplicatedAsync(Database.AppliedLsn, work.Life).AsTask();
+            await acknowledged.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (acknowledged.IsCompletedSuccessfully && decisions.Recover(decision))
+            {
+                return [.. decision.Places.Select(place => tell(place, decision.Id))];
+            }
+        }
+
+        return [];
+    }
+
     /// <param name="firstTries">In the order of the decision's places.</param>
     private void Finish(Decision decision, Task<Task<bool>[]> firstTries)
     {
         Task told = telling[decision.Id] = work.RunAsync(async () =>
         {
             await ((Task)firstTries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (firstTries.IsCompletedSuccessfully)
-            {
-                Task<bool>[] tries = await firstTries.ConfigureAwait(false);
-                await Task.WhenAll(decision.Places.Select((place, i) => InsistAsync(decision, place, tries[i]))).ConfigureAwait(false);
-            }
+            Task<bool>[] tries = await (firstTries.IsCompletedSuccessfully ? firstTries : TellLostAsync(decision)).ConfigureAwait(false);
+            await Task.WhenAll(decision.Places.Zip(tries, (place, first) => InsistAsync(decision, place, first))).ConfigureAwait(false);
         });
         _ = told.ContinueWith(
             _ => telling.TryRemove(decision.Id, out Task? _), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,

@@ -109,7 +109,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
         number = PlantedBugs.PromisesUnsynced && number is not null ? 0 : number;
 #endif
 
-        await (number is { } promised ? Database.WaitDurableAsync(promised, work.Life) : default).ConfigureAwait(false);
+        await (number is { } promised ? Database.WaitReplicatedAsync(promised, work.Life) : default).ConfigureAwait(false);
         return number is not null;
     }
 
@@ -151,7 +151,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
             if (!parts.TryGetValue(id, out part))
             {
                 // It has ended before, and a primary with a lease knows that.
-                return Database.WaitDurableAsync(Database.AppliedLsn, work.Life).AsTask();
+                return Database.WaitReplicatedAsync(Database.AppliedLsn, work.Life).AsTask();
             }
 
             if (!isSettled && !IsMember(part.Decider))
@@ -281,7 +281,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
 
     private async Task AcknowledgeAsync(PreparedPart part, long number)
     {
-        await Database.WaitDurableAsync(number, work.Life).ConfigureAwait(false);
+        await Database.WaitReplicatedAsync(number, work.Life).ConfigureAwait(false);
         lock (Turn)
         {
             Remove(part, keepsBlock: false);

@@ -12,6 +12,9 @@ internal sealed class CommitGate
     /// <summary>True while somebody else decides when commits are acknowledged.</summary>
     public bool IsSet { get; private set; }
 
+    /// <summary>See <see cref="Database.SetReplicaWait"/>. It is set once, before any commit waits, and needs no lock.</summary>
+    public Func<CancellationToken, Task>? ReplicaWait { get; set; }
+
     public void Set(long lsn)
     {
         IsSet = true;

@@ -38,6 +38,9 @@ internal sealed partial class CommitPipeline
         }
     }
 
+    /// <inheritdoc cref="CommitGate.ReplicaWait"/>
+    public Func<CancellationToken, Task>? ReplicaWait { get => gate.ReplicaWait; set => gate.ReplicaWait = value; }
+
     public LargeBlocks LargeBlocks => writer.LargeBlocks;
 
     public void SetListener(ILogListener? newListener) => listener = newListener;

@@ -1,5 +1,7 @@
+using Picodata.Core;
 using Picodata.Peers;
 using Picodata.Replication;
+using Picodata.Storage;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Replication;
@@ -35,6 +37,48 @@ public sealed class AsyncModeTests
         Assert.Equal("b", await set.FailOverAsync());
         Assert.Equal(ReplicationRole.Primary, b.Node.Role);
         await b.PutAcknowledgedAsync(1000, 1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task What_another_replicaset_relies_on_waits_for_the_replica(bool primaryGoes)
+    {
+        await using TestReplicaset set = await StartAsync();
+        await LeaveBehindAsync(set);
+        Database primary = set["a"].Database;
+        Task relied = primary.WaitReplicatedAsync(primary.AppliedLsn, CancellationToken.None).AsTask();
+        Assert.False(relied.IsCompleted);
+        if (primaryGoes)
+        {
+            await set["a"].CloseAsync();
+            Assert.Equal(SqlStates.StatementCompletionUnknown, (await Assert.ThrowsAsync<DbException>(() => relied)).SqlState);
+            return;
+        }
+
+        set["b"].Outgoing.IsStalled = false;
+        await relied;
+        Assert.Equal(primary.LogLsn, set["b"].Database.SyncedLogLsn);
+    }
+
+    [Fact]
+    public async Task A_primary_that_is_cut_off_ends_that_wait()
+    {
+        bool hasLease = true;
+        await using TestReplicaset set = await TestReplicaset.StartAsync(2, options: name => TestReplicaset.Default(name) with
+        {
+            IsAsync = true,
+            WindowBytes = 1000,
+            ReplicationTimeout = TimeSpan.FromMinutes(5),
+            TouchLimit = TimeSpan.FromMilliseconds(100),
+            MayAcknowledge = () => Volatile.Read(ref hasLease),
+        });
+        await LeaveBehindAsync(set);
+        Task relied = set["a"].Database.WaitReplicatedAsync(set["a"].Database.AppliedLsn, CancellationToken.None).AsTask();
+
+        Volatile.Write(ref hasLease, false);
+
+        Assert.Equal(SqlStates.StatementCompletionUnknown, (await Assert.ThrowsAsync<DbException>(() => relied)).SqlState);
     }
 
     [Fact]

@@ -1,0 +1,56 @@
+using Picodata.Core;
+using Picodata.Peers;
+using Picodata.Sharding;
+using Picodata.Storage;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>A commit at several replicasets whose acknowledgements are late.</summary>
+public sealed class WideCommitTests
+{
+    private const string Update = "update p set code = 1", Sum = "select sum(code) from p";
+
+    [Fact]
+    public async Task A_primary_that_gets_its_lease_back_finishes_the_decision_that_it_had_given_up()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        Database home = twins.Places.Bench.Database;
+        await Poll.UntilAsync(() => Decisions.StoredIn(home).Count == 0, "the decisions of the moves are gone");
+        await home.WaitDurableAsync(home.AppliedLsn, CancellationToken.None);
+        home.SetCommitGate(home.LogLsn);
+        Task<string> commit = Task.Run(() => SpreadTwins.OutcomeAsync(twins.Spread, Update));
+        await Poll.UntilAsync(() => Decisions.StoredIn(home).Count > 0, "the decision is written");
+
+        home.FailUnacknowledged("the lease has run out");
+        Assert.StartsWith(SqlStates.StatementCompletionUnknown, await commit, StringComparison.Ordinal);
+        home.ReleaseCommitsUpTo(long.MaxValue - 1);
+
+        await Poll.UntilAsync(() => Decisions.StoredIn(home).Count == 0, "the parts have heard of it");
+        Assert.Equal("(100)", await twins.Spread.RunAsync(Sum));
+    }
+
+    /// <summary>In an asynchronous tier, a failover could otherwise lose one side of a move or of a transaction.</summary>
+    [Theory]
+    [InlineData("home")]
+    [InlineData("owner1")]
+    public async Task No_part_is_applied_before_the_replicas_have_all_parts_and_the_decision(string slow)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        TaskCompletionSource asked = new(), replicated = new();
+        (twins.Places.Owners.GetValueOrDefault(slow) ?? twins.Places.Bench.Database).SetReplicaWait(_ =>
+        {
+            asked.TrySetResult();
+            return replicated.Task;
+        });
+
+        Task<string> commit = Task.Run(() => twins.Spread.RunAsync(Update));
+
+        Assert.Same(asked.Task, await Task.WhenAny(asked.Task, commit));
+        Assert.Single(twins.Places.Owners["owner1"].PreparedTransactions());
+        Assert.False(commit.IsCompleted);
+        replicated.SetResult();
+        await commit;
+        Assert.Equal("(100)", await twins.Spread.RunAsync(Sum));
+    }
+}
