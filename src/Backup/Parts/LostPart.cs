@@ -31,6 +31,9 @@ public sealed class LostPart : IDisposable
     /// <summary>The transactions that the replicaset has decided to commit, since the backup or not yet forgotten at it.</summary>
     public IReadOnlySet<Guid> Decided => context.Decided!;
 
+    /// <summary>Those of them that it had not forgotten at its end. A part of each may still be prepared.</summary>
+    public IReadOnlyList<Guid> Unforgotten => SchemaKeys.Decisions(part.Rows);
+
     /// <summary>A backup of a version that wrote no parts gives an empty one: all its rows are in <see cref="LoadCluster"/>.</summary>
     /// <param name="search">Names the backups, the archives, the keys and the cluster.</param>
     public static LostPart Open(

@@ -80,7 +80,7 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         }
 
         // the fields of another primary key may be missing in these rows
-        string? change = table.Shape.ChangeSince(earlier);
+        string? change = table.Shape.ChangeSince(earlier) ?? (table.HoldsRows ? null : "its rows have moved into its partitions");
         if (!table.Shape.Key.SequenceEqual(earlier.Key))
         {
             return new Found(table.Buckets.ToDictionary(bucket => bucket, _ => (0L, 0L)), change);
@@ -119,7 +119,10 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
         }
 
         Found found = Count(end, table);
-        HashSet<int> own = [.. found.Rows.Keys, .. IsAtPoint ? Settlement.BucketsIn(home, table.SpaceId, name) : []];
+
+        // The replicaset's own copy of the map is as new as its rows. Versions before 0.3.0 sent it none.
+        DatabaseImage? maps = Settlement.OwnersIn(end, table.SpaceId).Count > 0 ? end : IsAtPoint ? home : null;
+        HashSet<int> own = [.. found.Rows.Keys, .. maps is null ? [] : Settlement.BucketsIn(maps, table.SpaceId, name)];
         if (table.KeyFields.Count == 0)
         {
             // Rows of two moments could break the keys of a whole table, and it may have been on its way at either.

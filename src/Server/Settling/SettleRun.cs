@@ -26,7 +26,8 @@ internal sealed class SettleRun(
         SettleState state = await calls.AskAsync(SettleStep.Plan, new SettlementOrder(name, [], wish.Rollbacks));
         using LostPart? part = open?.Invoke(state);
         using FillPlan? plan = part is null ? null : new FillPlan(part, name, state.Uuid);
-        var order = new SettlementOrder(name, [.. state.Waiting.Where(id => part?.Decided.Contains(id) == true)], wish.Rollbacks);
+        Guid[] archived = part is null ? [] : [.. state.Waiting.Where(part.Decided.Contains).Union(part.Unforgotten)];
+        var order = new SettlementOrder(name, archived, wish.Rollbacks);
         state = part is null ? state : await calls.AskAsync(SettleStep.Plan, order);
         List<FillShare> shares = Divide(plan, state);
         Show(state, part, shares);

@@ -59,6 +59,11 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
         await deciding.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
+            // These outcomes need no survivor's answer. Another lost replicaset may have their parts, and is filled before they all answer.
+            Dictionary<Guid, bool> logged = SettlementRecord.ReadAll(coordinator.Database);
+            Dictionary<Guid, bool> archived = order.Archived.ToDictionary(id => id, _ => true);
+            await SettlementRecord.WriteAsync(coordinator.Database, uuid, order.Replicaset, archived).ConfigureAwait(false);
+
             // an instance that is only cut off may still have branches, and a lease
             Owner lost = coordinator.Owner(order.Replicaset);
             lost.Doubt(lost.Epoch);
@@ -70,9 +75,7 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
 
             (List<OwnerDoubts> heard, List<DbException> silent) =
                 await AskAsync(order.Replicaset, order.Replicaset, cancel).ConfigureAwait(false);
-            List<SettledTransaction> all = silent.Count == 0
-                ? SettlementRules.Decide(order, heard, SettlementRecord.ReadAll(coordinator.Database))
-                : throw silent[0];
+            List<SettledTransaction> all = silent.Count == 0 ? SettlementRules.Decide(order, heard, logged) : throw silent[0];
             Dictionary<Guid, bool> outcomes = all.ToDictionary(one => one.Id, one => one.IsCommitted);
             await SettlementRecord.WriteAsync(coordinator.Database, uuid, order.Replicaset, outcomes).ConfigureAwait(false);
             IEnumerable<Task> ends =

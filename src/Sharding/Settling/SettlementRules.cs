@@ -33,7 +33,7 @@ public sealed record SettledTransaction(
     Guid Id, bool IsCommitted, SettlementReason Reason, IReadOnlyList<string> WaitsAt, IReadOnlyList<string> Tables);
 
 /// <summary>What the operator says about the transactions of a lost replicaset.</summary>
-/// <param name="Archived">The waiting transactions whose decisions its archive has.</param>
+/// <param name="Archived">Transactions whose decisions its archive has, and that may still have a prepared part.</param>
 /// <param name="Rollbacks">Transactions that are not to be presumed committed.</param>
 public sealed record SettlementOrder(string Replicaset, IReadOnlyCollection<Guid> Archived, IReadOnlyCollection<Guid> Rollbacks);
 

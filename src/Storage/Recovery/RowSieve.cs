@@ -8,7 +8,8 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed unsafe class RowSieve
 {
-    private readonly int[] required;
+    /// <summary>A row may end before a field that has a missing value.</summary>
+    private readonly (int Field, bool MayBeAbsent)[] required;
     private readonly KeyDef[] keys;
 
     /// <summary>The keys of the rows that have passed. A key whose hash is taken stands under the next free one.</summary>
@@ -23,16 +24,19 @@ public sealed unsafe class RowSieve
         keys = [.. UniqueKeys(newest).Where(key => earlier.Any(old => !UniqueKeys(old).Any(key.OrdersAs)))];
     }
 
+    /// <summary>False when the newest definition demands nothing more, so that every row passes.</summary>
+    public bool HasRules => required.Length + keys.Length > 0;
+
     /// <summary>False if the row lacks a required value.</summary>
     public bool IsComplete(ReadOnlySpan<byte> row)
     {
         const byte nil = 0xc0;
         fixed (byte* tuple = row)
         {
-            foreach (int field in required)
+            foreach ((int field, bool mayBeAbsent) in required)
             {
                 byte* value = RawTuple.Field(tuple, field);
-                if (value == null || *value == nil)
+                if (value == null ? !mayBeAbsent : *value == nil)
                 {
                     return false;
                 }
@@ -72,8 +76,8 @@ public sealed unsafe class RowSieve
         return true;
     }
 
-    private static IEnumerable<int> RequiredFields(SpaceDef table) =>
-        Enumerable.Range(0, table.Format.Count).Where(field => table.Format[field] is { IsNullable: false, Missing: null });
+    private static IEnumerable<(int, bool)> RequiredFields(SpaceDef table) =>
+        table.Format.Index().Where(field => !field.Item.IsNullable).Select(field => (field.Index, field.Item.Missing is not null));
 
     private static IEnumerable<KeyDef> UniqueKeys(SpaceDef table) => table.Indexes
         .Where(index => index is { Id: > 0, IsUnique: true } && KeyDef.IsSupported(index))

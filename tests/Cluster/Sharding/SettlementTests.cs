@@ -144,6 +144,24 @@ public sealed class SettlementTests
         await FinishAsync(bank, lost, givesUp: false, East, West, North);
     }
 
+    [Fact]
+    public async Task An_archived_decision_commits_the_part_of_a_second_lost_place_that_is_filled_first()
+    {
+        await using SpreadBank bank = await StartAsync();
+        await CommitAsync(bank, call => call.Kind == PartCall.Prepare);
+        await using LostPlace east = await LostPlace.LoseAsync(bank, "east"), west = await LostPlace.LoseAsync(bank, "west");
+        east.Expel();
+        bank.Calls.Passes = _ => Task.FromResult(true);
+
+        await Assert.ThrowsAsync<DbException>(() => east.EndTransactionsAsync(east.Decided));
+        west.Expel();
+        await west.EndTransactionsAsync([]);
+        await west.FillAsync();
+        await east.EndTransactionsAsync(east.Decided);
+
+        await FinishAsync(bank, east, givesUp: false, East, West, North);
+    }
+
     private static long KeyIn(Func<int, bool> bucket) =>
         Enumerable.Range(1, 100).First(key => bucket(BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount)));
 

@@ -94,6 +94,23 @@ public sealed class TableShapeTests
         Assert.Equal(unfit, string.Join(' ', refused));
     }
 
+    [Fact]
+    public async Task A_later_not_null_takes_rows_that_rely_on_a_default_but_no_stored_null()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync("create table t (id int primary key); insert into t values (1), (2)");
+        await client.RunAsync("alter table t add v int default 5; update t set v = null where id = 2");
+        uint space = places.Bench.Engine.SpreadTables.Single().SpaceId;
+        using DatabaseImage earlier = places.Bench.Engine.Database.OpenImage();
+        await client.RunAsync("update t set v = 1 where id = 2; alter table t alter v set not null");
+        var sieve = new RowSieve(ShapeOf(places, space).Space, earlier.Schema.Space(space)!);
+
+        using IndexCursor cursor = earlier.OpenCursor(space, KeyRange.All);
+        Assert.True(cursor.MoveNext() && sieve.IsComplete(cursor.Current));
+        Assert.True(cursor.MoveNext() && !sieve.IsComplete(cursor.Current));
+    }
+
     [Theory]
     [InlineData("list (id)", "alter table p attach partition t for values in (1, 3)", "2 4")]
     [InlineData("range (v)", "alter table p attach partition t for values from ('b') to ('d')", "1 4")]
