@@ -14,6 +14,9 @@ internal sealed class SourceLogs(IFileSystem files, IReadOnlyList<string> archiv
     /// <summary>The clocks of the source's machines are assumed to differ by less.</summary>
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(10);
 
+    /// <summary>An archive that is further behind the home's counts as an obstacle.</summary>
+    private static readonly TimeSpan ArchiveLag = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<Guid, FollowedLog> parts = [];
     private string? absence;
 
@@ -48,9 +51,31 @@ internal sealed class SourceLogs(IFileSystem files, IReadOnlyList<string> archiv
             return NextAtHome(position, excludes);
         }
 
-        ClusterMark? mark = NextMark(position, excludes);
-        Unreached = mark?.Parts.FirstOrDefault(part => !Open(part.Replicaset, part.Uuid, position).Reaches(part.Place))?.Replicaset;
-        return Unreached is null ? mark : null;
+        // A replicaset that was lost never archives its last marks. Later ones do without it, or have it in another term.
+        (MarkedPart Part, DateTimeOffset Time)? behind = null;
+        foreach (ClusterMark mark in NextMarks(position, excludes))
+        {
+            if (behind is var (last, since) && mark.Parts.Any(part => part.Uuid == last.Uuid && part.Place.Term == last.Place.Term))
+            {
+                absence ??= mark.Time - since < ArchiveLag ? null
+                    : $"the archive of replicaset {last.Replicaset} ends before the mark of {RecoveryTarget.Format(since)}";
+                continue;
+            }
+
+            if (mark.Parts.FirstOrDefault(part => !Open(part.Replicaset, part.Uuid, position).Reaches(part.Place)) is not { } lacking)
+            {
+                (absence, Unreached) = (null, null);
+                return mark;
+            }
+
+            (behind, Unreached) = ((lacking, mark.Time), lacking.Replicaset);
+            if (Of(lacking).Obstacle() is not null)
+            {
+                break;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The home's LSN for a restore point. On a sharded source, that is the mark which was taken for it.</summary>
@@ -105,26 +130,22 @@ internal sealed class SourceLogs(IFileSystem files, IReadOnlyList<string> archiv
             next.FirstLsn <= position.Place.Lsn + RowsInStep && !excludes(next.Place.Lsn, next.Time) && !next.SpreadsBeyond(position.Home))
         .LastOrDefault() is { } last ? new ClusterMark(last.Time, last.Place, [], []) : null;
 
-    private ClusterMark? NextMark(StandbyPosition position, Func<long, DateTimeOffset, bool> excludes)
+    /// <summary>The marks within the limit that leave out no replicaset.</summary>
+    private IEnumerable<ClusterMark> NextMarks(StandbyPosition position, Func<long, DateTimeOffset, bool> excludes)
     {
-        foreach (ClusterMark mark in Home.Ahead().Select(next => next.Mark).OfType<ClusterMark>().Where(mark => IsAfter(mark, position)))
+        foreach (ClusterMark mark in Home.Ahead().Select(next => next.Mark).OfType<ClusterMark>().Where(mark => IsAfter(mark, position))
+            .TakeWhile(mark => !excludes(mark.Home.Lsn, mark.Time)))
         {
-            if (excludes(mark.Home.Lsn, mark.Time))
+            if (mark.Absent is [var absent, ..])
             {
-                return null;
+                absence ??= $"the source could not reach its replicaset {absent} since {RecoveryTarget.Format(mark.Time)}, "
+                    + "so no later point in time is consistent";
+                continue;
             }
 
-            if (mark.Absent is not [var absent, ..])
-            {
-                absence = null;
-                return mark;
-            }
-
-            absence ??= $"the source could not reach its replicaset {absent} since {RecoveryTarget.Format(mark.Time)}, "
-                + "so no later point in time is consistent";
+            absence = null;
+            yield return mark;
         }
-
-        return null;
     }
 
     private FollowedLog Open(string name, Guid uuid, StandbyPosition position)

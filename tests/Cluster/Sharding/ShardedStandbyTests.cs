@@ -41,6 +41,31 @@ public sealed class ShardedStandbyTests
         }
     }
 
+    [Fact]
+    public async Task A_mark_that_the_archive_of_a_lost_replicaset_never_reaches_is_passed_over()
+    {
+        await using SpreadBank bank = await StartAsync(1);
+        await using var standby = new BankStandby(bank.Backups);
+        await WriteAsync(bank, new Random(1));
+        await bank.Coordinator.Marks.MarkAsync();
+        await bank.Backups.ShipAsync();
+        await standby.FollowAsync("before");
+        await WriteAsync(bank, new Random(2));
+        await bank.Coordinator.Marks.MarkAsync();
+
+        // Its buckets go to the home, as in a settlement, and nothing more of its log is archived.
+        foreach (SpreadTable table in SpreadBank.Tables)
+        {
+            await bank.MoveAsync(table, "home", bucket => bucket % 3 == 1);
+        }
+
+        await bank.Coordinator.Marks.MarkAsync();
+        await bank.Backups.ShipAsync(except: "west");
+
+        Assert.Equal(1, await standby.FollowAsync("after"));
+        Assert.Equal(await RowsAsync(bank), BankBackups.Pairs(standby.Read(Table.SpaceId)));
+    }
+
     private static async Task<SpreadBank> StartAsync(int seed)
     {
         SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated: false, failoverTime: TimeSpan.Zero);
