@@ -19,6 +19,7 @@ internal sealed unsafe class GlobalDifference
     private readonly List<RecoveredRow> deletions = [];
     private readonly List<RecoveredRow> puts = [];
     private readonly List<RecoveredRow> alterations = [];
+    private readonly List<RecoveredRow> renamings = [];
     private readonly HashSet<uint> remade = [];
 
     private GlobalDifference(ReadView view, IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> rows, bool deletesChanged)
@@ -36,13 +37,14 @@ internal sealed unsafe class GlobalDifference
 
     /// <param name="view">The database as it is; nobody changes its global rows before the difference is applied.</param>
     /// <param name="rows">The image, in the order of a snapshot.</param>
-    /// <param name="deletesChanged">Rows that changed are deleted first: for images in which two rows have exchanged a unique value.</param>
+    /// <param name="deletesChanged">For images in which two rows have exchanged a unique value. Rows that changed are deleted first,
+    /// and definitions that must keep their rows give up their names.</param>
     public static RecoveredRow[] Of(ReadView view, IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> rows, bool deletesChanged)
     {
         var difference = new GlobalDifference(view, rows, deletesChanged);
         difference.CompareDefinitions();
         difference.CompareRows();
-        return [.. difference.deletions, .. difference.alterations, .. difference.puts];
+        return [.. difference.deletions, .. difference.renamings, .. difference.alterations, .. difference.puts];
     }
 
     private void CompareDefinitions()
@@ -104,8 +106,30 @@ internal sealed unsafe class GlobalDifference
             List<ReadOnlyMemory<byte>> there = (image.GetValueOrDefault(space) ?? []).FindAll(row => SchemaRow.Target(row.Span) == id);
             if (space == SystemSpaces.Index)
                 deletions.AddRange(here.Select(IndexId).Except(there.Select(row => IndexId(row.ToArray()))).Select(index => Deletion(space, id, index)));
-            alterations.AddRange(there.Where(row => !here.Exists(other => row.Span.SequenceEqual(other))).Select(row => Put(space, row)));
+            if (space == SystemSpaces.Truncate && here.Count > there.Count)
+                deletions.Add(Deletion(space, id)); // the home has lost that TRUNCATE, and will count its next one as the first
+            List<ReadOnlyMemory<byte>> changed = there.FindAll(row => !here.Exists(other => row.Span.SequenceEqual(other)));
+            alterations.AddRange(changed.Select(row => Put(space, row)));
+            if (deletesChanged && space != SystemSpaces.Truncate)
+                renamings.AddRange(here.Where(old => changed.Exists(row => IsSame(space, old, row))).Select(old => Put(space, Unnamed(old))));
         }
+    }
+
+    private static bool IsSame(uint space, byte[] one, ReadOnlyMemory<byte> other) =>
+        space == SystemSpaces.Space || IndexId(one) == IndexId(other.ToArray());
+
+    /// <summary>A row of <c>_space</c> or <c>_index</c> under a name that no other has, so that another can take its own.</summary>
+    private static byte[] Unnamed(byte[] row)
+    {
+        var reader = new MsgPackReader(row);
+        reader.ReadArrayHead();
+        (uint first, uint second, int start) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.Position);
+        reader.Skip();
+        var writer = new MsgPackWriter(row.Length + 32);
+        writer.WriteRaw(row.AsSpan(..start));
+        writer.WriteString($"pico:renamed:{first}:{second}");
+        writer.WriteRaw(row.AsSpan(reader.Position));
+        return writer.ToArray();
     }
 
     private static uint IndexId(byte[] row)
