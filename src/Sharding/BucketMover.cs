@@ -129,6 +129,11 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     {
         IReadOnlyDictionary<string, TierBuckets> wanted = plan.Wanted;
         SpreadTable[] tables = MovableTables(wanted);
+        foreach ((uint, string) stale in refused.Keys.Where(key => key.Space != NoTable && !tables.Any(one => one.SpaceId == key.Space)))
+        {
+            refused.TryRemove(stale, out _);
+        }
+
         for (int i = 0; i < tables.Length; i++)
         {
             SpreadTable table = tables[(turn + i) % tables.Length];

@@ -15,7 +15,11 @@ internal sealed record PlaceMark(Task<int> Savepoint, int Writes, bool KeepsLock
 /// </summary>
 internal sealed class Place(Owner owner, IBranch branch, long epoch)
 {
+    /// <summary>Stands for the tables that an adopted part has written, which are not known.</summary>
+    private const uint AnySpace = 0;
+
     private readonly long epoch = epoch;
+    private readonly HashSet<uint> written = [];
     private readonly Stack<(int Statement, bool HasView, int WritesBefore)> suspended = [];
     private Task last = Task.CompletedTask;
     private DbException? failure;
@@ -155,11 +159,21 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         Send(branch => branch.ResumeAsync());
     }
 
-    public void CountWrites(int count) => (Writes, marked) = (Writes + count, null);
+    public void CountWrites(uint spaceId, int count)
+    {
+        (Writes, marked) = (Writes + count, null);
+        written.Add(spaceId);
+    }
+
+    /// <summary>False when the branch certainly has no write of a table.</summary>
+    public bool MayHaveWritten(uint spaceId) => Writes > 0 && (written.Contains(spaceId) || written.Contains(AnySpace));
 
     /// <summary>Takes the state that an adopted branch has had at one of its savepoints, or has now for null.</summary>
-    public void Assume(int writes, int? savepoint) =>
+    public void Assume(int writes, int? savepoint)
+    {
         (Writes, marked) = (writes, savepoint is { } number ? new PlaceMark(Task.FromResult(number), writes, KeepsLocks: false) : null);
+        written.Add(AnySpace);
+    }
 
     /// <summary>Call this before a request that may take a lock.</summary>
     public void ExpectLocks() => marked = null;

@@ -44,7 +44,7 @@ internal sealed class UpdateBatch(Transaction home, uint spaceId, IReadOnlyList<
 
     protected override Task<BranchAnswer> SendAsync(Place place, ReadOnlyMemory<byte> page, List<int> numbers)
     {
-        place.CountWrites(numbers.Count);
+        place.CountWrites(SpaceId, numbers.Count);
         return place.AskAsync(branch => branch.WriteAllAsync(BranchWrite.Update, SpaceId, page));
     }
 }

@@ -87,7 +87,7 @@ internal sealed class UpsertBatch(Transaction home, uint spaceId, IReadOnlyList<
             UpsertOutcome outcome = outcomes[number] = OutcomeOf(answer.Tuple[value]);
             if (outcome.IsInserted)
             {
-                place.CountWrites(1);
+                place.CountWrites(SpaceId, 1);
             }
             else if (rule.Locks)
             {

@@ -175,14 +175,14 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
             end += Branch.LengthOfFirst(keys.Span[end..]);
         }
 
-        source.CountWrites(1);
+        source.CountWrites(table.SpaceId, 1);
         BranchRows taken = await RowPages.AskAsync(source, branch => branch.TakeAsync(table.SpaceId, keys[..end])).ConfigureAwait(false);
         return (taken.Rows, taken.Scan == 0 ? end : taken.Scan);
     }
 
     private static async Task WriteAllAsync(Place place, BranchWrite write, SpreadTable table, ReadOnlyMemory<byte> rows)
     {
-        place.CountWrites(1);
+        place.CountWrites(table.SpaceId, 1);
         BranchAnswer answer = await place.AskAsync(branch => branch.WriteAllAsync(write, table.SpaceId, rows)).ConfigureAwait(false);
         while (answer.Conflict is { } conflict)
         {

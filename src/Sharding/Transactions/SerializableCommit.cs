@@ -15,7 +15,8 @@ internal sealed class SerializableCommit(Coordinator coordinator, Transaction ho
 {
     /// <inheritdoc cref="HomeCommit.RunAsync"/>
     /// <param name="earlierCommits">As <see cref="StatementViews.EarlierCommits"/>.</param>
-    public async ValueTask<long> RunAsync(Place[] written, IReadOnlyList<Task<bool>> earlierCommits)
+    /// <param name="changesMap">It may remove the rows of owners without using these, so it is no transaction of the home alone.</param>
+    public async ValueTask<long> RunAsync(Place[] written, IReadOnlyList<Task<bool>> earlierCommits, bool changesMap)
     {
         if (written.Length == 0 && !home.HasWrites)
         {
@@ -25,7 +26,7 @@ internal sealed class SerializableCommit(Coordinator coordinator, Transaction ho
 
         HoldBuckets();
         Place[] used = [.. places.All.Where(place => place.IsUsed)];
-        if (used.Length == 0)
+        if (used.Length == 0 && !changesMap)
         {
             return await commit.RunAsync(written).ConfigureAwait(false);
         }
@@ -89,13 +90,19 @@ internal sealed class SerializableCommit(Coordinator coordinator, Transaction ho
         foreach (SpreadTable table in places.UsedTables.Values)
         {
             if (home.Schema.Space(table.SpaceId) is { } space
-                && (home.LockTable(table.SpaceId, TableLockMode.Write).Outcome != WriteOutcome.Done
-                    || !coordinator.Maps.Seen(home, table).IsLike(coordinator.Maps.Newest(home, table))))
+                && (home.LockTable(table.SpaceId, TableLockMode.Write).Outcome != WriteOutcome.Done || HasMoved(table)))
             {
                 throw NotSerializable($"table \"{space.Name}\" is locked against writes, or some of its buckets were moved");
             }
         }
 
         home.EndStatement();
+    }
+
+    /// <summary>The rows of the maps are compared, because they differ also when a bucket has moved away and back.</summary>
+    private bool HasMoved(SpreadTable table)
+    {
+        byte[] seen = home.TryGet(SystemSpaces.Schema, 0, table.KeyOfMap.Span, out ReadOnlySpan<byte> row) ? row.ToArray() : [];
+        return !(home.TryGetLatest(SystemSpaces.Schema, table.KeyOfMap.Span, out row) ? row : []).SequenceEqual(seen);
     }
 }

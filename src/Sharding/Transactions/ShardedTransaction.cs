@@ -154,16 +154,17 @@ internal sealed class ShardedTransaction : IShardedTransaction
 
     public void Settle() => writes.Settle();
 
-    public void BringHome(SpreadTable table)
+    public bool BringHome(SpreadTable table, bool mayDrop)
     {
-        Moves.BringHome(table);
-        Forget(table);
-    }
+        bool drops = mayDrop && !places.MayHaveWritten(table.SpaceId);
+        if (!drops)
+        {
+            Moves.BringHome(table);
+        }
 
-    public void Forget(SpreadTable table)
-    {
         ChangesMap = true;
         Moves.DeleteMap(table);
+        return drops;
     }
 
     public bool TryAdoptSnapshot(long cut)
@@ -214,7 +215,7 @@ internal sealed class ShardedTransaction : IShardedTransaction
             }
 
             return await (places.IsSerializable
-                ? new SerializableCommit(home, local, places, commit).RunAsync(written, views.EarlierCommits)
+                ? new SerializableCommit(home, local, places, commit).RunAsync(written, views.EarlierCommits, ChangesMap)
                 : commit.RunAsync(written)).ConfigureAwait(false);
         }
         finally

@@ -232,7 +232,7 @@ internal sealed class SpreadWrites(
 
         if (result.Outcome == WriteOutcome.Done)
         {
-            place.CountWrites(1);
+            place.CountWrites(table.SpaceId, 1);
         }
 
         if (Statement.Unheard.Count >= coordinator.MostUnheardWrites)

@@ -33,6 +33,8 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
 
     public bool HasWrites => places.Values.Any(place => place.Writes > 0);
 
+    public bool MayHaveWritten(uint spaceId) => places.Values.Any(place => place.MayHaveWritten(spaceId));
+
     public Place? Find(string owner) => places.GetValueOrDefault(owner);
 
     /// <summary>Returns the branch at an owner, and begins one if there is none. A lost one is replaced if nothing depends on it.</summary>

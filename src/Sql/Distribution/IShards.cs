@@ -238,10 +238,10 @@ public interface IShardedTransaction : IDisposable
     /// Moves all rows of the table to the home within this transaction, and deletes its map. The caller holds the table's Exclusive
     /// lock and has begun a statement. 40001 when the transaction has a snapshot, and that lacks a change of these rows or of the map.
     /// </summary>
-    void BringHome(SpreadTable table);
-
-    /// <summary>As <see cref="BringHome"/>, for DDL that removes all rows: they are not brought, but go at the owners when these learn of that. Nothing may have been written elsewhere by this transaction.</summary>
-    void Forget(SpreadTable table);
+    /// <param name="mayDrop">The DDL removes all rows, which the owners do when they learn of it. So these stay there, unless this
+    /// transaction has written some.</param>
+    /// <returns>True when the rows have stayed.</returns>
+    bool BringHome(SpreadTable table, bool mayDrop);
 
     /// <summary>A number for <see cref="RollbackTo"/>: of the writes and locks elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
     int Savepoint();

@@ -116,7 +116,7 @@ internal sealed class SpreadSchema(SpreadBank bank, Func<long> clock)
         if (ending is not null)
         {
             await BeginAsync(home, sharded, ending.Table, TableLockMode.Exclusive, kill);
-            sharded.Forget(ending.Table);
+            sharded.BringHome(ending.Table, mayDrop: true);
             sharded.EndStatement();
             home.EndStatement();
         }

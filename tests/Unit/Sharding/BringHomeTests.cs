@@ -39,12 +39,12 @@ public sealed class BringHomeTests
             [new ShardAccess(TestShards.Spread, default, NeedsView: true)], readsHome: true, CancellationToken.None);
         if (meanwhile != "nothing")
         {
-            DbException conflict = Assert.Throws<DbException>(() => change.Sharded.BringHome(TestShards.Spread));
+            DbException conflict = Assert.Throws<DbException>(() => change.Sharded.BringHome(TestShards.Spread, mayDrop: false));
             Assert.Equal(SqlStates.SerializationFailure, conflict.SqlState);
             return;
         }
 
-        change.Sharded.BringHome(TestShards.Spread);
+        change.Sharded.BringHome(TestShards.Spread, mayDrop: false);
         change.Sharded.EndStatement();
         change.Home.EndStatement();
         await change.CommitAsync();

@@ -164,7 +164,7 @@ public sealed class CutTests
 
         using TestSession truncate = shards.Begin(IsolationLevel.ReadCommitted);
         truncate.Home.BeginStatement();
-        truncate.Sharded.Forget(TestShards.Spread);
+        truncate.Sharded.BringHome(TestShards.Spread, mayDrop: true);
         truncate.Home.EndStatement();
         await truncate.CommitAsync();
         open.SetResult();

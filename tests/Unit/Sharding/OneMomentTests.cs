@@ -174,7 +174,7 @@ public sealed class OneMomentTests
             change.Home.BeginStatement();
             TestTables.Done(change.Home.LockTable(TestShards.Table, TableLockMode.Exclusive));
             await change.Sharded.BeginStatementAsync([new ShardAccess(TestShards.Spread, default, NeedsView: true)], readsHome: true, CancellationToken.None);
-            change.Sharded.BringHome(TestShards.Spread);
+            change.Sharded.BringHome(TestShards.Spread, mayDrop: false);
             change.Sharded.EndStatement();
             change.Home.EndStatement();
             Assert.Equal(Accounts, (await ScanAsync(change)).Count);

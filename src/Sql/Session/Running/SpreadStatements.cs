@@ -156,16 +156,7 @@ internal sealed class SpreadStatements(
         await elsewhere.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
         transaction.WaitsForOwners = true;
         await threads.Reach;
-        bool drops = dropsRows && !elsewhere.HasWrites;
-        if (drops)
-        {
-            elsewhere.Forget(table);
-        }
-        else
-        {
-            elsewhere.BringHome(table);
-        }
-
+        bool drops = elsewhere.BringHome(table, dropsRows);
         transaction.EndStatement();
         transaction.MarkDdl();
         return (Task.CompletedTask, drops);

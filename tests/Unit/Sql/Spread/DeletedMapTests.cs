@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.Spread;
 
-/// <summary>DDL deletes the map of a table whose rows it removes or brings to the home. No row is lost or missed until it has a new one.</summary>
+/// <summary>DDL deletes the map of a table whose rows it removes or brings to the home. No row is lost until it has a new one.</summary>
 public sealed class DeletedMapTests
 {
     private const string Load = "insert into t select i % 100, i, i, i, 'v' from generate_series(1, 300) i";
@@ -57,6 +57,22 @@ public sealed class DeletedMapTests
         Assert.Equal("(1200)", await twins.Spread.RunAsync("select count(*) from t"));
         string outcome = await SpreadTwins.OutcomeAsync(twins.Spread, "create temp table x as select * from t");
         Assert.StartsWith(SqlStates.SerializationFailure, outcome, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("truncate t")]
+    [InlineData("drop table t")]
+    public async Task Rows_that_go_do_not_travel_because_another_table_was_written(string removal)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("begin; update p set code = -1");
+        twins.Places.Calls.Clear();
+
+        await twins.RunAsync($"{removal}; commit");
+
+        Assert.DoesNotContain("scan", twins.Places.Calls.Keys);
+        Assert.Equal("(-100)", await twins.RunAsync("select sum(code) from p"));
+        Assert.Equal(100 - twins.RowsAtHomeOf("p"), twins.Places.RowsElsewhere);
     }
 
     private static async Task MoveAllAsync(SpreadTwins twins)

@@ -258,9 +258,11 @@ internal sealed class HomeShards(Database database) : IShards
 
         public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) => Use(table, true);
 
-        public void BringHome(SpreadTable table) => Forget(table);
-
-        public void Forget(SpreadTable table) => Assert.Equal(WriteOutcome.Done, Use(table, true).Delete(SystemSpaces.Schema, Key(table.SpaceId)).Outcome);
+        public bool BringHome(SpreadTable table, bool mayDrop)
+        {
+            Assert.Equal(WriteOutcome.Done, Use(table, true).Delete(SystemSpaces.Schema, Key(table.SpaceId)).Outcome);
+            return mayDrop;
+        }
 
         public int Savepoint() => 0;
 

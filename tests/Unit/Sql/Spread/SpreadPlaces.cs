@@ -196,7 +196,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         }
     }
 
-    private static void ApplyImage(DatabaseImage image, GlobalCopy copy)
+    public static void ApplyImage(DatabaseImage image, GlobalCopy copy)
     {
         var rows = new List<(uint SpaceId, ReadOnlyMemory<byte> Tuple)>();
         while (image.MoveNext())

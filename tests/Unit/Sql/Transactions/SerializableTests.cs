@@ -101,15 +101,32 @@ public sealed class SerializableTests
         Assert.Equal(0, s.Places.Bench.Database.Engine.Certifier.Bytes);
     }
 
-    [Fact]
-    public async Task A_bucket_that_moves_does_not_hide_a_conflict()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_truncate_overwrites_what_was_read_at_an_owner(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await (replicasets > 1 ? s.MoveAsync(1, "owner1") : Task.CompletedTask);
+        await s.A.RunAsync("create table u (id int primary key, v int) distributed globally; insert into u values (1, 0)");
+        await s.A.RunAsync(Begin + "select v from u where id = 1");
+        await s.B.RunAsync(Begin + "select * from t where k = 1; update u set v = 1 where id = 1; commit");
+
+        await FailsAsync(s.A, "truncate t; commit");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_bucket_that_moves_does_not_hide_a_conflict(bool movesBack)
     {
         await using Sessions s = await OpenAsync(3);
         await s.MoveAsync(1, "owner1");
         await s.MoveAsync(2, "home");
         await s.A.RunAsync(Begin + "select * from t where k = 1");
         await s.MoveAsync(1, "home");
-        await s.B.RunAsync(Begin + "select * from t where k = 2; delete from t where k = 1; commit");
+        await s.B.RunAsync(Begin + "select * from t where k = 2; update t set v = 0 where k = 1; commit");
+        await (movesBack ? s.MoveAsync(1, "owner1") : Task.CompletedTask);
         await s.A.RunAsync("delete from t where k = 2");
         await FailsAsync(s.A, "commit");
     }
