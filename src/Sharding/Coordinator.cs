@@ -187,6 +187,9 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public long EstimateRows(uint spaceId) => samples.EstimateRows(spaceId);
 
     /// <inheritdoc/>
+    public bool IsCounted(uint spaceId) => samples.IsCounted(spaceId);
+
+    /// <inheritdoc/>
     public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => samples.SampleOf(spaceId);
 
     /// <inheritdoc/>

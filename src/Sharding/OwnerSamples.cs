@@ -61,6 +61,9 @@ internal sealed class OwnerSamples(
         return Volatile.Read(ref known.Rows) is >= 0 and var counted ? counted : scaled ?? UnknownRows;
     }
 
+    public bool IsCounted(uint spaceId) => mapOf(spaceId) is not { } map || map.RowsBeside(here, 0) is not null
+        || (tables.TryGetValue(spaceId, out Known? known) && Volatile.Read(ref known.Rows) >= 0);
+
     public IReadOnlyList<byte[]>? SampleOf(uint spaceId) =>
         tables.TryGetValue(spaceId, out Known? known) && known.Sample is { } sample
         && ReferenceEquals(sample.Definition, database.Schema.Space(spaceId))

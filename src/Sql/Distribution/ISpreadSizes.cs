@@ -9,6 +9,9 @@ public interface ISpreadSizes
     /// <summary>Estimates the rows of a table at other replicasets. Gives 0 for a table that is not spread.</summary>
     long EstimateRows(uint spaceId);
 
+    /// <summary>False while that estimate is a guess, because no replicaset with rows has told its count yet.</summary>
+    bool IsCounted(uint spaceId) => true;
+
     /// <summary>
     /// Tuples from another replicaset, for a table that has too few rows here. It is the same list until the table has changed much.
     /// Null for other tables, and while there is no sample.

@@ -134,6 +134,9 @@ public interface ISystemAccess : ISessionCatalog
     /// <summary>Rows of a table as the statement sees them, roughly; -1 outside of a transaction.</summary>
     long EstimateRows(TableDef table) => Transaction?.EstimateRows(table.SpaceId) ?? -1;
 
+    /// <summary>Some rows of a table from other replicasets; null when there is no sample.</summary>
+    IReadOnlyList<byte[]>? SampleOf(TableDef table) => null;
+
     /// <summary>Name of the user that privileges are asked for.</summary>
     string User { get; }
 

@@ -66,6 +66,8 @@ internal static class RelationSize
             count++;
         }
 
-        return count == 0 ? UnseenTuple : (double)bytes / count;
+        return count > 0 ? (double)bytes / count
+            : session.SampleOf(table) is { Count: > 0 } sample ? sample.Average(row => row.Length)
+            : UnseenTuple;
     }
 }

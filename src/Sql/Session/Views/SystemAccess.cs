@@ -30,10 +30,15 @@ internal sealed class SystemAccess(
 
     Transaction? ISystemAccess.Transaction => transaction.Storage;
 
-    long ISystemAccess.EstimateRows(TableDef table) =>
-        transaction.Storage is null
-            ? -1
-            : transaction.Storage.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
+    long ISystemAccess.EstimateRows(TableDef table)
+    {
+        // In this order: the estimate asks the other replicasets, and their answer may come just after a guess.
+        bool isGuess = engine.Options.Shards?.IsCounted(table.SpaceId) == false;
+        long elsewhere = engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0;
+        return transaction.Storage is null || isGuess ? -1 : transaction.Storage.EstimateRows(table.SpaceId) + elsewhere;
+    }
+
+    IReadOnlyList<byte[]>? ISystemAccess.SampleOf(TableDef table) => engine.Options.Shards?.SampleOf(table.SpaceId);
 
     SearchIndexes ISystemAccess.SearchIndexes => engine.Database.SearchIndexes;
 
