@@ -161,8 +161,10 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             MissingReplicasets = cut.Absent,
             Term = reign.Term,
             TermStart = reign.TermStart,
-            Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory))
-                with { AwaitedBackups = WaitingTables.BackupsIn(image) },
+            Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory)) with
+            {
+                AwaitedBackups = WaitingTables.BackupsIn(image),
+            },
         };
         backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database), parts);
         var order = new BackupOrder(root, about, database.InstanceUuid, configured)

@@ -27,7 +27,7 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
 
     public static bool MayHoldRows(ClusterModel model, InstanceRow instance) => model.Tiers[instance.Tier].BucketCount > 0;
 
-    /// <summary>A warning for each replicaset that has no rows and no part. The replay of its archive has no start in this backup.</summary>
+    /// <summary>A warning for each replicaset without rows and without a part. Its archive has no start in this backup.</summary>
     public IEnumerable<string> DescribeMissingSpares(ClusterModel model) => model.Instances.Values
         .Where(instance => !instance.IsExpelled && MayHoldRows(model, instance) && model.ReignOf(instance.ReplicasetName) is not null)
         .Select(instance => instance.ReplicasetName)

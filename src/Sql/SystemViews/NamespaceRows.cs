@@ -68,7 +68,8 @@ internal static class NamespaceRows
     {
         ILookup<uint, char> held = (scan.Session.Users?.GrantsOn(target) ?? []).Select(grant => (grant.GranteeId, grant.Privilege == "connect" ? 'c' : char.ToUpperInvariant(grant.Privilege[0])))
             .Concat(open.Select(letter => (UserCatalog.Public, letter))).ToLookup(grant => grant.Item1, grant => grant.Item2);
-        return AccessLists.Of(scan, target.Owner, all, held.Select(letters => (letters.Key, string.Concat(all.Where(letters.Contains)))), wasOpen);
+        return AccessLists.Of(
+            scan, target.Owner, all, held.Select(letters => (letters.Key, string.Concat(all.Where(letters.Contains)))), wasOpen);
     }
 
     /// <summary>The comment of a schema or a database; null for other objects.</summary>
