@@ -78,6 +78,10 @@ public sealed partial class Coordinator
         }
     }
 
+    /// <summary>Deletes a table's rows at an owner whose buckets the map gives to others, and returns their number.</summary>
+    public Task<long> DeleteStraysAsync(SpreadTable table, string owner, CancellationToken cancel) =>
+        ChangeAsync(table, TableLockMode.ShareWrite, move => move.DeleteStraysAsync(table, owner), cancel);
+
     /// <inheritdoc/>
     public bool TryPlace(Transaction home, SpreadTable table)
     {

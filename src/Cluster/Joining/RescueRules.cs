@@ -69,9 +69,10 @@ public static class RescueRules
     /// <param name="kept">Names of instances that go over to the new cluster with their rows (S7).</param>
     /// <param name="places">The directories of the new cluster, that of the instance among them; empty: not known.</param>
     /// <param name="isBeside">The original of the copy runs (S8).</param>
+    /// <param name="strayed">See <see cref="RecoveryOrder.Strayed"/>.</param>
     public static Rescue Decide(
         ClusterModel model, InstanceRow self, bool isNamed, Guid newCluster, IReadOnlyList<PeerAddressRow> addresses, DateTimeOffset now, IReadOnlyCollection<string>? elsewhere = null,
-        IReadOnlyCollection<string>? kept = null, IReadOnlyCollection<string>? places = null, bool isBeside = false)
+        IReadOnlyCollection<string>? kept = null, IReadOnlyCollection<string>? places = null, bool isBeside = false, IReadOnlyCollection<string>? strayed = null)
     {
         InstanceRow[] others = [.. (kept ?? []).Where(name => name != self.Name).Select(name => model.Instances[name])];
         elsewhere = [.. (elsewhere ?? []).Where(name => !others.Any(row => row.ReplicasetName == name))];
@@ -121,6 +122,11 @@ public static class RescueRules
         if (places is { Count: > 0 })
         {
             rows.PutProperty(PlacesKey, string.Join(',', places));
+        }
+
+        foreach (string replicaset in strayed ?? [])
+        {
+            rows.PutProperty(ClusterModel.StraysKey(replicaset), 0);
         }
 
         CatalogProposal changes = rows.Build(newCluster);

@@ -208,5 +208,8 @@ public sealed class ClusterModel
     /// <summary>Key of <c>_pico_property</c> that is there while tables may be placed at a replicaset other than the home.</summary>
     internal static string PlacedKey(string replicaset) => PlacedPrefix + replicaset;
 
+    /// <summary>Key of <c>_pico_property</c> that is there while a replicaset may have old rows of buckets that have left it.</summary>
+    internal static string StraysKey(string replicaset) => $"strays_at:{replicaset}";
+
     internal static string TierOptionsKey(string tier) => TierOptionsPrefix + tier;
 }

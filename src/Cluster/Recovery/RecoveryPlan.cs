@@ -63,11 +63,16 @@ public sealed class RecoveryPlan
         if (Obstacle is null)
         {
             Chosen = Best(model.DataReplicaset);
-            Kept = [.. model.OtherHolders.Select(Best).OfType<RecoveryVoice>()];
-            Obstacle = Chosen is null ? Rowless() : model.OtherHolders.FirstOrDefault(name => Best(name) is null) is { } lost ? Incomplete(Chosen.Sight!, lost) : null;
+
+            // The home's catalog is the one that goes on. In a copy it may be older than the newest, as its bucket maps are.
+            ClusterModel home = Chosen?.Sight!.Model ?? model;
+            string[] holders = [.. home.OtherHolders.Union(model.OtherHolders.Where(home.Replicasets.ContainsKey))];
+            Kept = [.. holders.Select(Best).OfType<RecoveryVoice>()];
+            Obstacle = Chosen is null ? Rowless() : holders.FirstOrDefault(name => Best(name) is null) is { } lost ? Incomplete(Chosen.Sight!, lost) : null;
             Chosen = Obstacle is null ? Chosen : null;
             Replicas = Chosen is null || Present.Any(voice => voice.Sight!.Place == Guid.Empty) ? []
-                : [.. Present.Where(voice => voice != Chosen && !Kept.Contains(voice) && voice.Sight!.Position is not null && model.HoldsRows(ReplicasetOf(model, voice.Sight)!))];
+                : [.. Present.Where(voice => voice != Chosen && !Kept.Contains(voice) && voice.Sight!.Position is not null
+                    && ReplicasetOf(home, voice.Sight) is { } own && (own == home.DataReplicaset || holders.Contains(own)))];
         }
     }
 
@@ -105,6 +110,9 @@ public sealed class RecoveryPlan
 
     public static RecoveryPlan Make(IEnumerable<RecoveryVoice> voices) => new([.. voices]);
 
+    /// <summary>True for an instance whose rows are from a copy, or that may not have been in sync.</summary>
+    public bool MayLackCommits(RecoveryVoice holder) => holder.Sight!.AreRowsOld || Lags(holder.Sight);
+
     /// <summary>The plan for the person who has to decide, without how to order it.</summary>
     public string Text(DateTimeOffset now, RewindPlan? rewind = null)
     {
@@ -132,7 +140,10 @@ public sealed class RecoveryPlan
         text.Append("\n MAY BE MISSING\n");
         foreach (RecoverySight holder in Kept.Select(voice => voice.Sight!).Prepend(sight))
         {
-            text.Append(CultureInfo.InvariantCulture, $" {(Kept.IsEmpty ? "" : $"of {ReplicasetOf(model, holder)}: ")}{Missing(model, holder, now)}\n");
+            string missing = !holder.AreRowsOld && rewind.Steps.Any(step => step.Holder.Sight == holder)
+                ? $"the commits that it drops below. The directory of {holder.Name} is no copy: make one first, or they are gone."
+                : Missing(model, holder, now);
+            text.Append(CultureInfo.InvariantCulture, $" {(Kept.IsEmpty ? "" : $"of {ReplicasetOf(model, holder)}: ")}{missing}\n");
         }
 
         text.Append(rewind.Text(now));

@@ -8,7 +8,7 @@ namespace Picodata.Cluster;
 /// <summary>
 /// What a living instance tells an operator whose cluster has lost its majority. Answer of <c>.proc_recovery_sight</c>: array of name s, uuid s, catalog (bin, see
 /// <see cref="CatalogSnapshot"/>), voters [s], majority b, term u, LSN u (both nil: no open data), newest commit in milliseconds since 1970 u or nil, vote b, rows are old b, heard [s],
-/// directory (bin), boot of the clean stop u or nil, leads b, shares rows b. 8ec39f3 ends with heard, 114953f with leads.
+/// directory (bin), boot of the clean stop u or nil, leads b, shares rows b, layout (bin). 8ec39f3 ends with heard, 114953f with leads.
 /// </summary>
 /// <param name="Image">The catalog as it knows it.</param>
 /// <param name="Voters">iproto addresses of the Raft voters, as it knows them.</param>
@@ -26,7 +26,7 @@ public sealed record RecoverySight(
 {
     public const string Procedure = ".proc_recovery_sight";
 
-    /// <summary>Arguments <c>[true]</c>: leave out <see cref="NewestCommit"/>, which takes reading a log. Older releases ignore them.</summary>
+    /// <summary>Arguments <c>[true]</c>: leave out <see cref="NewestCommit"/> and <see cref="Layout"/>. Older releases ignore them.</summary>
     public static ReadOnlyMemory<byte> WithoutNewestCommit { get; } = new byte[] { 0x91, 0xc3 };
 
     public ClusterModel Model => ClusterModel.From(Image);
@@ -54,6 +54,9 @@ public sealed record RecoverySight(
     /// </summary>
     public bool? SharesRows { get; init; }
 
+    /// <summary>The definitions and bucket maps of its sharded tables, encoded. Empty when it does not tell them.</summary>
+    public ReadOnlyMemory<byte> Layout { get; init; }
+
     /// <summary>
     /// The voters, by the most reliable of at least one sight. Voters compare their sets with each other. Other instances repeat the last
     /// set that they heard, which may be an old one.
@@ -64,7 +67,7 @@ public sealed record RecoverySight(
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(15);
+        writer.WriteArrayHead(16);
         writer.WriteString(Name);
         writer.WriteString(Uuid.ToString("D"));
         writer.WriteBinary(CatalogSnapshot.Encode(Image, []));
@@ -80,6 +83,7 @@ public sealed record RecoverySight(
         Write(writer, StoppedInBoot);
         writer.WriteBoolean(Leads);
         writer.WriteBoolean(SharesRows != false);
+        writer.WriteBinary(Layout.Span);
         return writer.ToArray();
     }
 
@@ -108,6 +112,7 @@ public sealed record RecoverySight(
             StoppedInBoot = parts > 12 ? Read(ref reader) : null,
             Leads = parts > 13 && reader.ReadBoolean(),
             SharesRows = parts > 14 ? reader.ReadBoolean() : null,
+            Layout = parts > 15 ? reader.ReadBinary().ToArray() : default,
         };
     }
 
@@ -127,7 +132,7 @@ public sealed record RecoverySight(
 }
 
 /// <summary>
-/// The operator's order to an instance of a cluster that is lost. Arguments of <c>.proc_recovery_order</c>: array of cluster uuid s, address s or nil, kept names [s], rows alone b, places of the kept [s]. The answer is nil, and
+/// The operator's order to an instance of a cluster that is lost. Arguments of <c>.proc_recovery_order</c>: array of cluster uuid s, address s or nil, kept names [s], rows alone b, places of the kept [s], strayed [s]. The answer is nil, and
 /// comes before the instance has begun with it.
 /// </summary>
 /// <param name="Cluster">The cluster that is given up; an instance of another one refuses.</param>
@@ -145,15 +150,19 @@ public sealed record RecoveryOrder(Guid Cluster, string? Follow, IReadOnlyList<s
     /// <summary>Of each kept one its UUID and directory, see <see cref="RescueRules.PlaceOf"/>.</summary>
     public IReadOnlyList<string> Places { get; init; } = [];
 
+    /// <summary>The replicasets whose rows of other replicasets' buckets are to be deleted.</summary>
+    public IReadOnlyList<string> Strayed { get; init; } = [];
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(5);
+        writer.WriteArrayHead(6);
         writer.WriteString(Cluster.ToString("D"));
         RowCodec.WriteText(writer, Follow);
         RowCodec.WriteTexts(writer, Kept);
         writer.WriteBoolean(RowsAlone);
         RowCodec.WriteTexts(writer, Places);
+        RowCodec.WriteTexts(writer, Strayed);
         return writer.ToArray();
     }
 
@@ -163,6 +172,11 @@ public sealed record RecoveryOrder(Guid Cluster, string? Follow, IReadOnlyList<s
         int parts = reader.ReadArrayHead();
         Guid cluster = Guid.Parse(reader.ReadString());
         string? follow = RowCodec.ReadTextOrNull(ref reader);
-        return new RecoveryOrder(cluster, follow, parts > 2 ? RowCodec.ReadTexts(ref reader) : []) { RowsAlone = parts > 3 && reader.ReadBoolean(), Places = parts > 4 ? RowCodec.ReadTexts(ref reader) : [] };
+        return new RecoveryOrder(cluster, follow, parts > 2 ? RowCodec.ReadTexts(ref reader) : [])
+        {
+            RowsAlone = parts > 3 && reader.ReadBoolean(),
+            Places = parts > 4 ? RowCodec.ReadTexts(ref reader) : [],
+            Strayed = parts > 5 ? RowCodec.ReadTexts(ref reader) : [],
+        };
     }
 }

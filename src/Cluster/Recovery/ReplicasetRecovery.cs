@@ -32,6 +32,9 @@ public sealed class ReplicasetRecovery
 
     public Guid Cluster => model.ClusterUuid;
 
+    /// <summary>For each replicaset with rows, the member that answers with the most of them. The home's is the first, or is missing.</summary>
+    public IEnumerable<RecoveryVoice> Holders => model.OtherHolders.Prepend(model.DataReplicaset ?? "").Select(Best).OfType<RecoveryVoice>();
+
     /// <summary>Eight hexadecimal digits (H3).</summary>
     public string Id => RecoveryPlan.NameOf($"{Cluster:D} {string.Join(' ', Chosen.Select(voice => $"{voice.Sight!.Uuid:D}@{voice.Sight.Position}"))}");
 
@@ -46,12 +49,22 @@ public sealed class ReplicasetRecovery
 
     /// <summary>The catalog's word that an instance rules its replicaset alone.</summary>
     /// <param name="lsn">Where its rows end.</param>
-    public static ProposalBuilder Propose(ClusterModel model, InstanceRow instance, long lsn)
+    /// <param name="hasStrays">Its rows of other replicasets' buckets are to be deleted.</param>
+    public static ProposalBuilder Propose(ClusterModel model, InstanceRow instance, long lsn, bool hasStrays = false)
     {
         ReignRow reign = model.Reigns[instance.ReplicasetName];
-        return StepExecution.PutReign(
+        ProposalBuilder rows = StepExecution.PutReign(
             new ProposalBuilder(model), model, reign with { Term = reign.Term + 1, Epoch = reign.Epoch + 1, Primary = instance.Name, InSync = reign.InSync.Clear().Add(instance.Name) }, lsn);
+        return hasStrays ? rows.PutProperty(ClusterModel.StraysKey(reign.Replicaset), reign.Term + 1) : rows;
     }
+
+    /// <summary>True while a replicaset that has gone back may have rows of buckets that have left it since.</summary>
+    public static bool HasStrays(ClusterModel model, string replicaset) =>
+        model.Property(ClusterModel.StraysKey(replicaset)) is not null && model.Replicasets.GetValueOrDefault(replicaset) is { IsLive: true };
+
+    /// <summary>The catalog's word that these rows are deleted. It is refused if the replicaset has gone back again since the model.</summary>
+    public static ProposalBuilder NoteSwept(ClusterModel model, string replicaset) =>
+        new ProposalBuilder(model).DeleteProperty(ClusterModel.StraysKey(replicaset));
 
     /// <summary>The plan for the person who has to decide, without how to order it.</summary>
     public string Text(DateTimeOffset now)

@@ -24,6 +24,10 @@ public sealed record RewindPlan(RewindOrder? Order, IReadOnlyList<RewindStep> St
 
     public static RewindPlan Without(string obstacle) => None with { Obstacle = obstacle };
 
+    /// <summary>The name of both plans. An instance that still serves may commit more, which nobody has agreed to drop.</summary>
+    public string IdWith(RecoveryPlan plan) =>
+        Steps.Count == 0 ? plan.Id : RecoveryPlan.NameOf($"{plan.Id} {string.Join(' ', Steps.Select(step => step.Commits))}");
+
     /// <summary>Where the rows of an instance end when the steps are done.</summary>
     public ReplicaPosition EndOf(RecoveryVoice holder) =>
         Steps.FirstOrDefault(step => step.Holder == holder)?.Position ?? holder.Sight!.Position!.Value;

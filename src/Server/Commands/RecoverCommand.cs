@@ -21,7 +21,7 @@ internal static class RecoverCommand
         var keep = new Option<bool>(RewindPlan.KeepFlag)
         {
             Description = "When recovering copies of a sharded cluster's directories, keep the commits after their last common mark; "
-                + "some transactions may then be incomplete",
+                + "some transactions may then be incomplete. Also accepts rows that do not fit the home's bucket maps or definitions",
         };
         command.Options.Add(plan);
         command.Options.Add(execute);
@@ -35,49 +35,62 @@ internal static class RecoverCommand
                 throw new ConfigException("--plan and --execute cannot be used together");
             }
 
-            PeerReach reach = peer.Reach(parsed);
-            List<RecoveryVoice> voices = await AskEverybodyAsync(reach, cancel);
-            if (ReplicasetRecovery.Make(voices) is { } parts)
-            {
-                return await RecoverPartsAsync(reach, parts, address => IsOrdered(address, parts.Id), cancel);
-            }
-
-            RecoveryPlan found = RecoveryPlan.Make(voices);
-            if (found.Chosen is not null)
-            {
-                WarnOfCut(voices);
-            }
-
-            var rewinding = new RecoverRewind(reach, found, cancel);
-            RewindPlan rewind = await rewinding.PlanAsync(parsed.GetValue(keep));
-            Console.Out.Write(found.Text(DateTimeOffset.Now, rewind));
-            if (found.Chosen is not { } chosen)
-            {
-                return 1;
-            }
-
-            if (IsOrdered(chosen.Address, found.Id))
-            {
-                await rewinding.RunAsync(rewind);
-                await CarryOutAsync(reach, found, chosen, cancel);
-            }
-
-            return 0;
-
-            bool IsOrdered(string address, string id)
-            {
-                if (parsed.GetResult(execute) is null)
-                {
-                    string flag = parsed.GetValue(keep) ? $" {RewindPlan.KeepFlag}" : "";
-                    Console.Out.WriteLine($"\n To do this: picodata recover --peer {address} --execute {id}{flag}");
-                    return false;
-                }
-
-                Confirm(parsed.GetValue(execute), id);
-                return true;
-            }
+            var wish = new Wish(parsed.GetResult(execute) is not null, parsed.GetValue(execute), parsed.GetValue(keep));
+            return await RunAsync(peer.Reach(parsed), wish, cancel);
         });
         return command;
+    }
+
+    private static async Task<int> RunAsync(PeerReach reach, Wish wish, CancellationToken cancel)
+    {
+        List<RecoveryVoice> voices = await AskEverybodyAsync(reach, cancel);
+        if (ReplicasetRecovery.Make(voices) is { } parts)
+        {
+            return await RecoverPartsAsync(reach, parts, wish, cancel);
+        }
+
+        RecoveryPlan found = RecoveryPlan.Make(voices);
+        if (found.Chosen is not null)
+        {
+            WarnOfCut(voices);
+        }
+
+        var rewinding = new RecoverRewind(reach, found, cancel);
+        RewindPlan rewind = await rewinding.PlanAsync(wish.KeepsPartial);
+        Console.Out.Write(found.Text(DateTimeOffset.Now, rewind));
+        if (found.Chosen is not { } chosen)
+        {
+            return 1;
+        }
+
+        var misfits = new RecoverMisfits(rewind.Obstacle is null ? [] : [chosen, .. found.Kept], found.MayLackCommits);
+        if (IsOrdered(wish, chosen.Address, rewind.IdWith(found), misfits))
+        {
+            await rewinding.RunAsync(rewind);
+            await CarryOutAsync(reach, found, chosen, misfits.Strayed, cancel);
+        }
+
+        return 0;
+    }
+
+    /// <summary>Ends the plan's text. Returns true when the operator has ordered this plan.</summary>
+    private static bool IsOrdered(Wish wish, string address, string id, RecoverMisfits misfits)
+    {
+        Console.Out.Write(misfits.Text());
+        if (!wish.Executes)
+        {
+            string flag = wish.KeepsPartial || !misfits.IsEmpty ? $" {RewindPlan.KeepFlag}" : "";
+            Console.Out.WriteLine($"\n To do this: picodata recover --peer {address} --execute {id}{flag}");
+            return false;
+        }
+
+        if (!misfits.IsEmpty && !wish.KeepsPartial)
+        {
+            throw new ConfigException($"nothing was done: some rows do not fit. To accept that, add {RewindPlan.KeepFlag}");
+        }
+
+        Confirm(wish.Plan, id);
+        return true;
     }
 
     /// <summary>Whoever does not answer may be well, and this side the one that is cut off: said before anything is offered that costs rows.</summary>
@@ -120,7 +133,7 @@ internal static class RecoverCommand
 
     /// <summary>The cluster lives, but a replicaset has lost rows.</summary>
     /// <param name="isOrdered">Asked with the address to order it at, when there is something to be done.</param>
-    private static async Task<int> RecoverPartsAsync(PeerReach reach, ReplicasetRecovery plan, Func<string, bool> isOrdered, CancellationToken cancel)
+    private static async Task<int> RecoverPartsAsync(PeerReach reach, ReplicasetRecovery plan, Wish wish, CancellationToken cancel)
     {
         Console.Out.Write(plan.Text(DateTimeOffset.Now));
         if (plan.Chosen.IsEmpty)
@@ -128,14 +141,15 @@ internal static class RecoverCommand
             return 1;
         }
 
-        if (!isOrdered(plan.Chosen[0].Address))
+        var misfits = new RecoverMisfits(plan.Holders, plan.Chosen.Contains);
+        if (!IsOrdered(wish, plan.Chosen[0].Address, plan.Id, misfits))
         {
             return 0;
         }
 
         foreach (RecoveryVoice chosen in plan.Chosen)
         {
-            bool isAnswered = await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, []) { RowsAlone = true }, cancel);
+            bool isAnswered = await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, []) { RowsAlone = true, Strayed = misfits.Strayed }, cancel);
             Console.Out.WriteLine($" {chosen.Sight!.Name} {(isAnswered ? "continues with the rows that it has" : "was asked to continue with the rows that it has, but did not answer: check its log")}");
         }
 
@@ -158,16 +172,16 @@ internal static class RecoverCommand
 
         if (given != plan)
         {
-            throw new ConfigException($"nothing was done: \"{given}\" is not the current plan, which is {plan}. The plan changes when an instance starts or stops: review the current one");
+            throw new ConfigException($"nothing was done: \"{given}\" is not the current plan, which is {plan}. The plan changes when an instance starts or stops, and when it drops more commits: review the current one");
         }
     }
 
-    private static async Task CarryOutAsync(PeerReach reach, RecoveryPlan plan, RecoveryVoice chosen, CancellationToken cancel)
+    private static async Task CarryOutAsync(PeerReach reach, RecoveryPlan plan, RecoveryVoice chosen, IReadOnlyList<string> strayed, CancellationToken cancel)
     {
         Console.Out.WriteLine($"\n {chosen.Sight!.Name} is starting a new cluster ...");
         string[] kept = [.. plan.ComeAlong.Select(voice => voice.Sight!.Name)];
         string[] places = [.. plan.ComeAlong.Where(voice => voice.Sight!.Place != Guid.Empty).Select(voice => RescueRules.PlaceOf(voice.Sight!.Uuid, voice.Sight.Place))];
-        await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, kept) { Places = places }, cancel);
+        await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, kept) { Places = places, Strayed = strayed }, cancel);
         RecoverySight anew = await UntilItLeadsAsync(reach, plan, chosen, cancel);
         Console.Out.WriteLine($" {anew.Name} is serving in the new cluster {anew.Model.ClusterUuid:D}");
         var late = new List<string>();
@@ -271,4 +285,7 @@ internal static class RecoverCommand
             await Task.Delay(LookInterval, cancel);
         }
     }
+
+    /// <param name="Plan">The id after <c>--execute</c>; null when the terminal is to be asked.</param>
+    private sealed record Wish(bool Executes, string? Plan, bool KeepsPartial);
 }

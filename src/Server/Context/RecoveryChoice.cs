@@ -42,6 +42,9 @@ internal sealed record RescueOrder(Guid? Cluster, bool IsChecked = false)
     /// <summary>Their directories, see <see cref="RescueRules.PlaceOf"/>; empty: not known.</summary>
     public IReadOnlyList<string> Places { get; init; } = [];
 
+    /// <inheritdoc cref="RecoveryOrder.Strayed"/>
+    public IReadOnlyList<string> Strayed { get; init; } = [];
+
     public static RescueOrder Parse(string? text) =>
         string.IsNullOrEmpty(text) ? new RescueOrder((Guid?)null)
         : Guid.TryParse(text, out Guid cluster) ? new RescueOrder(cluster)

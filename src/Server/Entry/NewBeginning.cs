@@ -32,7 +32,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
             IReadOnlyCollection<string> elsewhere = Coordinator.OwnersIn(database, self.ReplicasetName);
             member.Introduce(model.ClusterUuid, self);
             bool isBeside = !isOwn && await peers.FindTwinAsync(model, self, stop) is not null;
-            rescue = RescueRules.Decide(model, self, mayLack, here.Chance.NextUuid(), addresses, here.Time.GetUtcNow(), elsewhere, here.Files.Rescue?.Kept, Places(directory, self), isBeside);
+            rescue = RescueRules.Decide(model, self, mayLack, here.Chance.NextUuid(), addresses, here.Time.GetUtcNow(), elsewhere, here.Files.Rescue?.Kept, Places(directory, self), isBeside, here.Files.Rescue?.Strayed);
         }
         catch (PeerException refused)
         {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Replication;
+using Picodata.Sharding;
 
 namespace Picodata.Server;
 
@@ -35,6 +36,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             Place = member.Directory.Place,
             StoppedInBoot = path is null ? rows.OldRows?.StoppedInBoot : null,
             SharesRows = path is null ? rows.OldRows?.SharesRows : rows.SharesRows(path.Database),
+            Layout = !withNewestCommit ? default : path is null ? rows.OldRows?.Layout ?? default : StoredLayout.Of(path.Database).Encode(),
         };
     }
 
@@ -75,7 +77,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         if (order.RowsAlone)
         {
             RequireCluster(order.Cluster);
-            await GoOnWithRowsAsync(cancel);
+            await GoOnWithRowsAsync(order.Strayed.Contains(member.Self.ReplicasetName), cancel);
             return new byte[] { 0xc0 };
         }
 
@@ -104,7 +106,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         {
             Follow = isKept ? null : order.Follow,
             Successor = isKept ? order.Follow : null,
-            Rescue = order.Follow is null ? new RescueOrder(order.Cluster, IsChecked: true) { Kept = order.Kept, Places = order.Places } : null,
+            Rescue = order.Follow is null ? new RescueOrder(order.Cluster, IsChecked: true) { Kept = order.Kept, Places = order.Places, Strayed = order.Strayed } : null,
         });
         return new byte[] { 0xc0 };
     }
@@ -128,7 +130,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
     }
 
     /// <summary>The catalog says first that this instance goes on alone; then its rows are taken for all that there is, and the process begins with them.</summary>
-    private async Task GoOnWithRowsAsync(CancellationToken cancel)
+    private async Task GoOnWithRowsAsync(bool hasStrays, CancellationToken cancel)
     {
         if (member.Catalog.LeaderAddress is not { } leader || !await HasMajorityAsync(cancel))
         {
@@ -148,7 +150,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             throw new PeerException(PeerFailure.Refused, $"the rows of {member.Self.Name} are not open yet: run `picodata recover --plan` again");
         }
 
-        if (!(await member.Catalog.ProposeAsync(ReplicasetRecovery.Propose(model, member.Self, position.Lsn).Build(here.Chance.NextUuid()), cancel)).IsApplied)
+        if (!(await member.Catalog.ProposeAsync(ReplicasetRecovery.Propose(model, member.Self, position.Lsn, hasStrays).Build(here.Chance.NextUuid()), cancel)).IsApplied)
         {
             throw new PeerException(PeerFailure.Refused, "the cluster has changed since the plan was made: run `picodata recover --plan` again");
         }

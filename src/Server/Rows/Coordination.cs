@@ -13,13 +13,15 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     private readonly ReignWork work = new();
     private SqlEngine? engine;
     private BucketMover? mover;
-    private Task moving = Task.CompletedTask, marking = Task.CompletedTask;
+    private Task moving = Task.CompletedTask, marking = Task.CompletedTask, sweeping = Task.CompletedTask;
 
     public Coordinator Coordinator => coordinator;
 
     public required Settlement Settlement { get; init; }
 
     public required HomeRows Rows { get; init; }
+
+    public required StraySweeper Strays { get; init; }
 
     /// <inheritdoc cref="BucketMover.Obstacles"/>
     public IReadOnlyList<string> Obstacles => mover?.Obstacles ?? [];
@@ -38,7 +40,13 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public long EstimateRows(SpreadTable table) => coordinator.RowsToMove(table.SpaceId);
 
-    public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel) => coordinator.MoveAsync(table, buckets, next, target, cancel);
+    public async Task<MovedBuckets> MoveAsync(
+        SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel)
+    {
+        // Old rows of these buckets would count again there.
+        await Strays.SweepAsync(target, cancel);
+        return await coordinator.MoveAsync(table, buckets, next, target, cancel);
+    }
 
     public void EndMoves() => coordinator.EndMoves();
 
@@ -80,12 +88,13 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         mover = new BucketMover(this, plan, time, log);
         moving = Task.Run(() => mover.RunAsync(ending.Token));
         marking = Task.Run(() => coordinator.Marks.RunAsync(ending.Token));
+        sweeping = Task.Run(() => Strays.RunAsync(ending.Token));
     }
 
     public async ValueTask DisposeAsync()
     {
         await ending.CancelAsync();
-        await Task.WhenAll(moving, marking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(moving, marking, sweeping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await work.EndAsync();
         await Rows.DisposeAsync();
         await coordinator.DisposeAsync();

@@ -61,4 +61,7 @@ internal sealed record DistrustedRows(ReplicaPosition Position, DateTimeOffset? 
 
     /// <inheritdoc cref="Cluster.RecoverySight.SharesRows"/>
     public bool SharesRows { get; init; }
+
+    /// <inheritdoc cref="Cluster.RecoverySight.Layout"/>
+    public ReadOnlyMemory<byte> Layout { get; init; }
 }

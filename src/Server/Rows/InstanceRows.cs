@@ -249,6 +249,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             Component = database.LogComponent,
             LastMark = database.LastMark(),
             SharesRows = SharesRows(database),
+            Layout = Sharding.StoredLayout.Of(database).Encode(),
         };
         // the next start finds a directory of its own, and what this one has found out
         new LastPosition(database.InstanceUuid, isWhole ? last!.Boots : member.Boots, position, isWhole).Write(here.Files.Disk, here.Files.Directory, isDurable: true);

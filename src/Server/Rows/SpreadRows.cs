@@ -90,6 +90,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         {
             Settlement = settlement,
             Rows = rows,
+            Strays = new StraySweeper(here, member.Catalog, coordinator, () => coordination!.Tables),
         };
     }
 

@@ -123,6 +123,22 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         return moved;
     }
 
+    /// <inheritdoc cref="Coordinator.DeleteStraysAsync"/>
+    public async Task<long> DeleteStraysAsync(SpreadTable table, string owner)
+    {
+        ShardMap map = coordinator.Maps.Newest(home, table);
+        int[] foreign = [.. Enumerable.Range(1, table.BucketCount).Where(bucket => map.OwnerOf(bucket) != owner)];
+        (Place source, long count) = (PlaceOf(owner), 0);
+        await foreach (ReadOnlyMemory<byte> keys in
+            RowPages.ScanAsync(source, branch => branch.FindAsync(table, foreign)).ConfigureAwait(false))
+        {
+            count += RowPages.Split(keys.Span).Count;
+            await (keys.IsEmpty ? Task.CompletedTask : WriteAllAsync(source, BranchWrite.Delete, table, keys)).ConfigureAwait(false);
+        }
+
+        return count;
+    }
+
     /// <inheritdoc cref="Settlement.FillAsync"/>
     public async Task<long> FillAsync(
         SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, IReadOnlyList<ReadOnlyMemory<byte>> pages)

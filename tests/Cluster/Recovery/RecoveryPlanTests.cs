@@ -71,6 +71,21 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
+    public void The_holders_of_rows_are_those_that_the_copy_of_the_home_knows()
+    {
+        builder.Apply(new ProposalBuilder(builder.Model).PutProperty(ClusterModel.RowsKey("default_2"), 1));
+        RecoveryVoice home = Voice("default_1_2", 4, 90);
+        string newcomer = builder.Join(6, replicaset: "late");
+        builder.Reign("late", 1, newcomer).Apply(
+            new ProposalBuilder(builder.Model).DeleteProperty(ClusterModel.RowsKey("default_2")).PutProperty(ClusterModel.RowsKey("late"), 1));
+
+        RecoveryPlan plan = Plan(home, Voice("default_2_1", 2, 500), Voice(newcomer, 1, 10));
+
+        Assert.Equal(["default_2_1"], plan.Kept.Select(voice => voice.Sight!.Name));
+        Assert.Equal([newcomer], plan.Followers.Select(voice => voice.Sight!.Name));
+    }
+
+    [Fact]
     public void Replicas_that_tell_their_directory_come_along_with_what_they_have()
     {
         RecoveryVoice[] voices = [.. new[] { Voice("default_1_2", 4, 90), Voice("default_1_3", 4, 80), Voice("default_2_1", 2, 500) }.Select(voice => voice with { Sight = voice.Sight! with { Place = ClusterBuilder.Uuid(9) } })];

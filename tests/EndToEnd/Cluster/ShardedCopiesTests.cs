@@ -54,6 +54,21 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_plan_is_outdated_when_a_running_home_has_more_commits_to_drop()
+    {
+        await cluster.UntilArchivedAsync();
+        await cluster.CopyAsync("i2", "i2-copy");
+        await cluster.Home.ScalarAsync("CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_1; CREATE TABLE s.t (id int PRIMARY KEY)");
+        await cluster.Home.ScalarAsync(Shift);
+        (string plan, string[] execute) = await cluster.PlanReturnAsync("i2", "i2-copy");
+        Assert.Contains("of default_1: the commits that it drops below", plan, StringComparison.Ordinal);
+
+        await cluster.AnswerAsync(cluster.Home, "INSERT INTO s.t VALUES (1)");
+
+        Assert.Contains("is not the current plan", await Peer.PicodataAsync(1, execute), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_homes_backup_and_the_other_directory_give_a_working_cluster()
     {
         await cluster.Home.ScalarAsync("""

@@ -1,0 +1,122 @@
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>One sharded table as a replicaset stores it.</summary>
+/// <param name="Map">The row of its bucket map; empty when it has none.</param>
+public sealed record StoredTable(TableShape Shape, ReadOnlyMemory<byte> Map, bool HasRows)
+{
+    internal HashSet<int> BucketsOf(string replicaset) => Map.IsEmpty ? [] : [.. ShardMap.Read(Map.Span, home: "").BucketsOf(replicaset)];
+}
+
+/// <summary>Why the rows of a table at an owner do not fit the home.</summary>
+/// <param name="IsStray">The owner has rows of buckets that the home gives to others.</param>
+/// <param name="IsMissing">The owner lacks the rows of buckets that the home gives to it.</param>
+public sealed record LayoutMisfit(string Text, bool IsStray = false, bool IsMissing = false);
+
+/// <summary>
+/// The definitions and bucket maps that a replicaset's rows were stored under. After a recovery from copies, the home and an owner may
+/// have those of different times.
+/// </summary>
+/// <param name="History">The last one is the position in the home's log that they are from. The home also tells where each of its earlier
+/// terms ended.</param>
+public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOnlyList<StoredTable> Tables)
+{
+    private long HomeLsn => History[^1].Lsn;
+
+    public static StoredLayout Of(Database database)
+    {
+        using DatabaseImage image = database.OpenImage();
+        var tables = new List<StoredTable>();
+        foreach (SpaceDef space in image.ShardedSpaces().Where(space => space.Primary is not null))
+        {
+            using IndexCursor map = image.OpenCursor(SystemSpaces.Schema, KeyRange.Prefix(ShardMap.KeyOf(space.Id)));
+            byte[] row = map.MoveNext() ? map.Current.ToArray() : [];
+            tables.Add(new StoredTable(TableShape.Of(image, space.Id)!, row, database.Statistics(space.Id).Rows > 0));
+        }
+
+        IReadOnlyList<ReignRow> reigns = database.Reigns();
+        IEnumerable<GlobalPosition> ends = reigns.Select(reign => reign.Term).Prepend(0).Zip(
+            reigns.Select(reign => reign.StartLsn - 1).Append(database.LogLsn), (term, lsn) => new GlobalPosition(term, lsn));
+        return new StoredLayout(database.GlobalPosition() is { } copied ? [copied] : [.. ends], tables);
+    }
+
+    public static StoredLayout Decode(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        reader.ReadArrayHead();
+        return new StoredLayout(reader.ReadList(ReadPosition), reader.ReadList(ReadTable));
+    }
+
+    public byte[] Encode()
+    {
+        var writer = new MsgPackWriter();
+        writer.WriteArrayHead(2);
+        writer.WriteList(History, position =>
+        {
+            writer.WriteArrayHead(2);
+            writer.WriteInt64(position.Term);
+            writer.WriteInt64(position.Lsn);
+        });
+        writer.WriteList(Tables, table =>
+        {
+            writer.WriteArrayHead(3);
+            table.Shape.Write(writer);
+            writer.WriteBinary(table.Map.Span);
+            writer.WriteBoolean(table.HasRows);
+        });
+        return writer.ToArray();
+    }
+
+    /// <summary>Compares this layout, an owner's, with the home's. A table that only one of them has is a commit like any other.</summary>
+    public IEnumerable<LayoutMisfit> MisfitsWith(StoredLayout home, string owner) =>
+        Tables.Join(home.Tables, own => own.Shape.Space.Id, other => other.Shape.Space.Id, (own, other) => (own, other))
+            .SelectMany(pair => Compare(pair.own, pair.other, owner, isOlder: HomeLsn <= home.HomeLsn));
+
+    /// <summary>False when the home has lost commits that this owner has heard of. The owner's maps may then be the newer ones.</summary>
+    public bool Precedes(StoredLayout home) => home.History.Any(end => end.Term == History[^1].Term && end.Lsn >= HomeLsn);
+
+    private static GlobalPosition ReadPosition(ref MsgPackReader reader)
+    {
+        reader.ReadArrayHead();
+        return new GlobalPosition(reader.ReadInt64(), reader.ReadInt64());
+    }
+
+    private static StoredTable ReadTable(ref MsgPackReader reader)
+    {
+        reader.ReadArrayHead();
+        return new StoredTable(TableShape.Read(ref reader), reader.ReadBinary().ToArray(), reader.ReadBoolean());
+    }
+
+    private static IEnumerable<LayoutMisfit> Compare(StoredTable own, StoredTable home, string owner, bool isOlder)
+    {
+        // The owner is going to apply that TRUNCATE, and all rows since then are later commits.
+        if (isOlder && own.Shape.Truncations != home.Shape.Truncations)
+        {
+            yield break;
+        }
+
+        // Versions before 0.3.0 sent the owners no maps.
+        string table = $"table {home.Shape.Space.Name}";
+        HashSet<int> wanted = home.BucketsOf(owner), held = own is { Map.IsEmpty: true, HasRows: true } ? wanted : own.BucketsOf(owner);
+        if (wanted.Except(held).Count() is > 0 and var missing)
+        {
+            yield return new LayoutMisfit(
+                $"{table}: the home gives {missing} buckets to {owner}, which lacks all their rows", IsMissing: true);
+        }
+
+        if (own.HasRows && held.Except(wanted).Count() is > 0 and var stray)
+        {
+            yield return new LayoutMisfit($"{table}: {owner} has the rows of {stray} buckets that the home gives to others", IsStray: true);
+        }
+
+        (TableShape later, TableShape earlier) = isOlder ? (home.Shape, own.Shape) : (own.Shape, home.Shape);
+        string? change = later.ChangeSince(earlier)
+            ?? (isOlder && new RowSieve(later.Space, earlier.Space).HasRules ? "it got a NOT NULL or a unique key" : null);
+        if (own.HasRows && change is not null)
+        {
+            yield return new LayoutMisfit($"{table}: the rows at {owner} were stored under another definition; {change}");
+        }
+    }
+}
