@@ -127,7 +127,7 @@ internal sealed unsafe class GlobalDifference
         reader.Skip();
         var writer = new MsgPackWriter(row.Length + 32);
         writer.WriteRaw(row.AsSpan(..start));
-        writer.WriteString($"pico:renamed:{first}:{second}");
+        writer.WriteString($"(being renamed: {first}, {second})");
         writer.WriteRaw(row.AsSpan(reader.Position));
         return writer.ToArray();
     }
