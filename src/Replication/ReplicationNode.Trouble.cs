@@ -69,7 +69,10 @@ public sealed partial class ReplicationNode
             SetWritable(present);
             database.FailUnacknowledged("this instance has lost contact with its cluster");
         }
+
         if (IsCutOff)
+        {
             present.CancelReliedOn();
+        }
     }
 }
