@@ -89,7 +89,7 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
         return new StoredTable(TableShape.Read(ref reader), reader.ReadBinary().ToArray(), reader.ReadBoolean());
     }
 
-    private static IEnumerable<LayoutMisfit> Compare(StoredTable own, StoredTable home, string owner, bool isOlder)
+    private IEnumerable<LayoutMisfit> Compare(StoredTable own, StoredTable home, string owner, bool isOlder)
     {
         // The owner is going to apply that TRUNCATE, and all rows since then are later commits.
         if (isOlder && own.Shape.Truncations != home.Shape.Truncations)
@@ -99,7 +99,8 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
 
         // Versions before 0.3.0 sent the owners no maps.
         string table = $"table {home.Shape.Space.Name}";
-        HashSet<int> wanted = home.BucketsOf(owner), held = own is { Map.IsEmpty: true, HasRows: true } ? wanted : own.BucketsOf(owner);
+        bool isUnknown = own.Map.IsEmpty && (own.HasRows || Tables.All(other => other.Map.IsEmpty));
+        HashSet<int> wanted = home.BucketsOf(owner), held = isUnknown ? wanted : own.BucketsOf(owner);
         if (wanted.Except(held).Count() is > 0 and var missing)
         {
             yield return new LayoutMisfit(
