@@ -72,18 +72,18 @@ public sealed class BackupTests : IDisposable
         {
             await using AckedWriters writers = await AckedWriters.StartAsync(() => [.. cluster.Running], 3);
             await writers.FirstAfterAsync(Stopwatch.GetTimestamp(), TimeSpan.FromSeconds(20));
-            Assert.NotNull(await cluster.AskAsync("BACKUP"));
+            Assert.NotNull(await cluster.RunAsync("BACKUP"));
             await writers.FirstAfterAsync(Stopwatch.GetTimestamp(), TimeSpan.FromSeconds(20));
             long killed = Stopwatch.GetTimestamp();
             cluster.Kill(await cluster.PrimaryAsync());
             await writers.FirstAfterAsync(killed, TimeSpan.FromSeconds(60));
-            string later = (string)(await cluster.AskAsync("BACKUP INCREMENTAL"))!;
+            string later = (string)(await cluster.RunAsync("BACKUP INCREMENTAL"))!;
             Assert.Contains($"{later}  ", (await Peer.PicodataAsync(0, "backup", "list", shelf)).Split('\n').Single(line => line.Contains("incremental, based on", StringComparison.Ordinal)), StringComparison.Ordinal);
             await Peer.PicodataAsync(0, "backup", "verify", Path.Combine(shelf, later));
             await writers.StopAsync();
             before = [.. writers.Acks];
-            named = (long)(await cluster.AskAsync("SELECT pico_create_restore_point('before the mistake')"))!;
-            await cluster.AskAsync($"DROP TABLE {AckedWriters.Table}");
+            named = (long)(await cluster.RunAsync("SELECT pico_create_restore_point('before the mistake')"))!;
+            await cluster.RunAsync($"DROP TABLE {AckedWriters.Table}");
             await cluster.UntilAsync("the drop is archived", async () =>
                 await cluster.AskAsync($"SELECT count(*) FROM _pico_recovery_window WHERE state = 'reachable' AND to_lsn > {named}") is 1L && await cluster.AskAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L);
         }

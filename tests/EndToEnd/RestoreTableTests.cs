@@ -22,14 +22,14 @@ public sealed class RestoreTableTests : IDisposable
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2), "--archive-dir", Archive, "--backup-dir", Shelf);
         await FillAsync(cluster, 2000);
-        await cluster.AskAsync("CREATE TABLE rates (name TEXT PRIMARY KEY, rate INT) DISTRIBUTED GLOBALLY; INSERT INTO rates VALUES ('a', 1), ('b', 2)");
-        Assert.NotNull(await cluster.AskAsync("BACKUP"));
-        await cluster.AskAsync("UPDATE accounts SET v = v + 1 WHERE id % 2 = 0; INSERT INTO rates VALUES ('c', 3)");
-        object? sum = await cluster.AskAsync("SELECT sum(v) FROM accounts");
-        object? named = await cluster.AskAsync("SELECT pico_create_restore_point('good')");
-        await cluster.AskAsync("UPDATE accounts SET v = 0");
-        await cluster.AskAsync("DROP TABLE rates");
-        await cluster.AskAsync("INSERT INTO accounts VALUES (5000, 7)");
+        await cluster.RunAsync("CREATE TABLE rates (name TEXT PRIMARY KEY, rate INT) DISTRIBUTED GLOBALLY; INSERT INTO rates VALUES ('a', 1), ('b', 2)");
+        Assert.NotNull(await cluster.RunAsync("BACKUP"));
+        await cluster.RunAsync("UPDATE accounts SET v = v + 1 WHERE id % 2 = 0; INSERT INTO rates VALUES ('c', 3)");
+        object? sum = await cluster.RunAsync("SELECT sum(v) FROM accounts");
+        object? named = await cluster.RunAsync("SELECT pico_create_restore_point('good')");
+        await cluster.RunAsync("UPDATE accounts SET v = 0");
+        await cluster.RunAsync("DROP TABLE rates");
+        await cluster.RunAsync("INSERT INTO accounts VALUES (5000, 7)");
         await cluster.UntilAsync("the mistake is archived", async () => await cluster.AskAsync("SELECT count(*) FROM _pico_recovery_window WHERE state = 'pending'") is 0L);
 
         // the peer is no primary: the command finds it
@@ -40,10 +40,10 @@ public sealed class RestoreTableTests : IDisposable
         string output = await Peer.PicodataAsync(0, [.. moment, "--table", "accounts", "--as", "accounts_before", "--table", "rates", "--as", "rates"]);
         Assert.Contains("accounts_before holds accounts as it was at ", output, StringComparison.Ordinal);
         Assert.Contains(cluster.Names.SelectMany(name => cluster[name].LogLines()), line => line.Contains("restore of tables is complete, all rows compared: accounts_before, rates", StringComparison.Ordinal));
-        await cluster.AskAsync("UPDATE accounts SET v = b.v FROM accounts_before AS b WHERE accounts.id = b.id AND accounts.v <> b.v");
-        Assert.Equal(sum, await cluster.AskAsync("SELECT sum(v) FROM accounts WHERE id < 5000"));
-        Assert.Equal(7, await cluster.AskAsync("SELECT v FROM accounts WHERE id = 5000"));
-        Assert.Equal(6L, await cluster.AskAsync("SELECT sum(rate)::INT8 FROM rates"));
+        await cluster.RunAsync("UPDATE accounts SET v = b.v FROM accounts_before AS b WHERE accounts.id = b.id AND accounts.v <> b.v");
+        Assert.Equal(sum, await cluster.RunAsync("SELECT sum(v) FROM accounts WHERE id < 5000"));
+        Assert.Equal(7, await cluster.RunAsync("SELECT v FROM accounts WHERE id = 5000"));
+        Assert.Equal(6L, await cluster.RunAsync("SELECT sum(rate)::INT8 FROM rates"));
         Assert.Contains("a restore never overwrites objects", await Peer.PicodataAsync(1, [.. moment, "--table", "accounts"]), StringComparison.Ordinal);
         Assert.Contains("no table \"nothing\"", await Peer.PicodataAsync(1, [.. moment, "--table", "nothing"]), StringComparison.Ordinal);
     }
@@ -83,12 +83,12 @@ public sealed class RestoreTableTests : IDisposable
             await process.WaitForExitAsync();
             Assert.NotEqual(0, process.ExitCode);
             await cluster.UntilAsync("the staged table is dropped", async () => await cluster.AskAsync(Working) is 0L);
-            Assert.Equal(0L, await cluster.AskAsync("SELECT count(*) FROM pg_class WHERE relname = 'accounts_before'"));
+            Assert.Equal(0L, await cluster.RunAsync("SELECT count(*) FROM pg_class WHERE relname = 'accounts_before'"));
         }
 
         await Peer.PicodataAsync(0, command);
-        Assert.Equal(0L, await cluster.AskAsync(Working));
-        Assert.Equal(300_000L, await cluster.AskAsync("SELECT count(*) FROM accounts JOIN accounts_before AS b USING (id) WHERE accounts.v = b.v"));
+        Assert.Equal(0L, await cluster.RunAsync(Working));
+        Assert.Equal(300_000L, await cluster.RunAsync("SELECT count(*) FROM accounts JOIN accounts_before AS b USING (id) WHERE accounts.v = b.v"));
     }
 
     private static Task FillAsync(ClusterProcesses cluster, int rows) =>

@@ -60,7 +60,7 @@ public sealed class EnduranceTests(ITestOutputHelper output)
         await writers.StopAsync();
         Assert.True(silences.IsEmpty && !writers.Failures.ContainsKey("timeout"), $"{string.Join('\n', silences.Take(10))}\n{AckedWriters.Describe(writers.Failures)}\n{cluster.Logs()}");
         Assert.Equal("", await writers.CheckAsync(cluster.Running.First()));
-        Assert.Equal(1L, await cluster.AskAsync("SELECT count(DISTINCT n) FROM large"));
+        Assert.Equal(1L, await cluster.RunAsync("SELECT count(DISTINCT n) FROM large"));
         Assert.True(failovers > kills / 2 && largeCommits > 0 && answers > Readers);
     }
 

@@ -29,8 +29,8 @@ public sealed class ExpressionIndexTests : IDisposable
         string shelf = directory.Sub("shelf");
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 3, ClusterProcesses.Apart(3), "--backup-dir", shelf);
         await cluster.UntilWholeAsync(3);
-        await cluster.AskAsync(Fill);
-        await cluster.AskAsync("BACKUP");
+        await cluster.RunAsync(Fill);
+        await cluster.RunAsync("BACKUP");
         string first = await cluster.PrimaryAsync();
         cluster.Kill(first);
         await CheckAsync(cluster, "users");
@@ -62,8 +62,8 @@ public sealed class ExpressionIndexTests : IDisposable
 
     private static async Task CheckAsync(ClusterProcesses cluster, string table)
     {
-        Assert.Equal(1, await cluster.AskAsync($"select id from {table} where lower(email) = 'ann' and live"));
-        Assert.Equal(3L, await cluster.AskAsync($"select count(*) from pg_indexes where tablename = '{table}'"));
-        Assert.Null(await cluster.AskAsync($"insert into {table} values (5, 'BOB', true) on conflict (lower(email)) where live do nothing returning id"));
+        Assert.Equal(1, await cluster.RunAsync($"select id from {table} where lower(email) = 'ann' and live"));
+        Assert.Equal(3L, await cluster.RunAsync($"select count(*) from pg_indexes where tablename = '{table}'"));
+        Assert.Null(await cluster.RunAsync($"insert into {table} values (5, 'BOB', true) on conflict (lower(email)) where live do nothing returning id"));
     }
 }

@@ -33,7 +33,7 @@ public sealed class TwoPhaseTests : IDisposable
         {
             await cluster.UntilWholeAsync(2);
             await cluster.UntilAsync("all are in sync", async () => await cluster.AskAsync("SELECT bool_and(in_sync::TEXT LIKE '%,%') FROM _pico_reign") is true);
-            string primary = (string)(await cluster.AskAsync($"SELECT primary_name FROM _pico_reign WHERE replicaset_name = '{replicaset}'"))!;
+            string primary = (string)(await cluster.RunAsync($"SELECT primary_name FROM _pico_reign WHERE replicaset_name = '{replicaset}'"))!;
             cluster.Kill(primary);
             await CheckPreparedAsync(cluster.Running.First());
             await cluster.StartAgainAsync(primary);

@@ -223,8 +223,22 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
         }
     }
 
-    /// <summary>One value, asked of whoever answers; null when nobody does.</summary>
-    public async Task<object?> AskAsync(string sql)
+    /// <summary>Waits until an instance serves, as after a failover. Then runs a text there once, and throws its error.</summary>
+    public async Task<object?> RunAsync(string sql)
+    {
+        InstanceProcess? serving = null;
+        await UntilAsync($"an instance can run {sql}", async () =>
+        {
+            (serving, _) = await TryAsync("SELECT 1");
+            return serving is not null;
+        });
+        return await serving!.ScalarAsync(sql);
+    }
+
+    /// <summary>For conditions that are polled: one value, asked of whoever answers; null when nobody does, or after an error.</summary>
+    public async Task<object?> AskAsync(string sql) => (await TryAsync(sql)).Value;
+
+    private async Task<(InstanceProcess? Node, object? Value)> TryAsync(string sql)
     {
         foreach (InstanceProcess node in Running.ToArray())
         {
@@ -233,7 +247,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
                 await using var connection = new NpgsqlConnection(node.ConnectionString + ";Timeout=5;Command Timeout=5");
                 await connection.OpenAsync();
                 await using var command = new NpgsqlCommand(sql, connection);
-                return await command.ExecuteScalarAsync();
+                return (node, await command.ExecuteScalarAsync());
             }
             catch (Exception silent) when (silent is NpgsqlException or TimeoutException or InvalidOperationException)
             {
@@ -241,7 +255,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
             }
         }
 
-        return null;
+        return default;
     }
 
     /// <summary>Waits for a condition; throws with the tails of all logs when it does not come true in time.</summary>

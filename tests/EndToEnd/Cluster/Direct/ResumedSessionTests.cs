@@ -94,7 +94,7 @@ public sealed class ResumedSessionTests
         await using ClusterProcesses cluster = await StartAsync(directory, plans, "--init-round-trip", "50");
         await cluster.UntilWholeAsync(2);
         string owner = await OwnerAsync(cluster);
-        string[] home = [.. (string[])(await cluster.AskAsync($"SELECT array_agg(name) FROM _pico_instance WHERE replicaset_name = '{ClusterProcesses.DataReplicaset}'"))!];
+        string[] home = [.. (string[])(await cluster.RunAsync($"SELECT array_agg(name) FROM _pico_instance WHERE replicaset_name = '{ClusterProcesses.DataReplicaset}'"))!];
         long key = (await KeysAtAsync(cluster, owner))[0];
         await using NpgsqlConnection client = await cluster[owner].OpenAsync(), terminated = await cluster[owner].OpenAsync();
         await RunAsync(client, $"SELECT pg_terminate_backend({terminated.ProcessID})");
@@ -131,7 +131,7 @@ public sealed class ResumedSessionTests
     }
 
     private static async Task<string> OwnerAsync(ClusterProcesses cluster) =>
-        (string)(await cluster.AskAsync($"SELECT min(name) FROM _pico_instance WHERE replicaset_name <> '{ClusterProcesses.DataReplicaset}'"))!;
+        (string)(await cluster.RunAsync($"SELECT min(name) FROM _pico_instance WHERE replicaset_name <> '{ClusterProcesses.DataReplicaset}'"))!;
 
     private static async Task LosePrimaryAsync(ClusterProcesses cluster, string primary, bool isKilled)
     {
