@@ -10,7 +10,7 @@ internal sealed class MarkTrail
     private readonly RecoveryTarget target;
     private readonly List<ClusterMark> within = [], beyond = [];
 
-    /// <summary>The LSN of the newest map that names another replicaset than the home.</summary>
+    /// <summary>The LSN of the newest transaction whose maps name another replicaset than the home.</summary>
     private long spreadAt;
 
     public MarkTrail(BackupManifest backup, RecoveryTarget target)
@@ -39,6 +39,7 @@ internal sealed class MarkTrail
     /// <param name="before">The position and time of the transaction before this one.</param>
     public void Take(in LogTransaction transaction, LogPlace before, DateTimeOffset time)
     {
+        var maps = new SpreadingMaps(backup.Replicaset);
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             if (row.Body.SpaceId != SystemSpaces.Schema)
@@ -46,16 +47,19 @@ internal sealed class MarkTrail
                 continue;
             }
 
-            ReadOnlySpan<byte> tuple = transaction.Block.Bytes(row.Body.Tuple);
-            if (SchemaKeys.SpreadsBeyond(backup.Replicaset, SystemSpaces.Schema, tuple))
-            {
-                spreadAt = row.Header.Lsn;
-                within.AddRange(IsSharded ? [] : [new ClusterMark(time, before, [], [])]);
-            }
-            else if (IsSharded && ClusterMark.Read(SystemSpaces.Schema, tuple) is { } mark && mark.Home.Lsn >= within[^1].Home.Lsn)
+            bool isDelete = row.Header.Type == RequestType.Delete;
+            ReadOnlySpan<byte> bytes = transaction.Block.Bytes(isDelete ? row.Body.Key : row.Body.Tuple);
+            maps.Take(SystemSpaces.Schema, bytes, isDelete);
+            if (IsSharded && !isDelete && ClusterMark.Read(SystemSpaces.Schema, bytes) is { } mark && mark.Home.Lsn >= within[^1].Home.Lsn)
             {
                 Take(mark);
             }
+        }
+
+        if (maps.AreLeft)
+        {
+            spreadAt = transaction.Rows[^1].Header.Lsn;
+            within.AddRange(IsSharded ? [] : [new ClusterMark(time, before, [], [])]);
         }
     }
 

@@ -61,7 +61,16 @@ internal sealed record SourceTransaction(long FirstLsn, LogPlace Place, DateTime
     }
 
     /// <summary>True if it gives buckets to another replicaset than the home.</summary>
-    public bool SpreadsBeyond(string home) => Rows.Any(row => !row.IsDelete && SchemaKeys.SpreadsBeyond(home, row.SpaceId, row.Bytes));
+    public bool SpreadsBeyond(string home)
+    {
+        var maps = new SpreadingMaps(home);
+        foreach (RowChange row in Rows)
+        {
+            maps.Take(row.SpaceId, row.Bytes, row.IsDelete);
+        }
+
+        return maps.AreLeft;
+    }
 
     /// <summary>True if it truncates or drops the table.</summary>
     public bool Empties(uint table) =>
