@@ -40,6 +40,31 @@ public sealed class TroubleTests
         Assert.Null(reign.NextChange());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_async_replica_that_lags_leaves_only_if_a_wide_commit_waits_for_it(bool isWaitedFor)
+    {
+        var time = new Steps();
+        ReplicationOptions options = TestReplicaset.Default("a") with { ReplicationTimeout = Limit, IsAsync = true };
+        ReplicaMember[] members = [new("a", new Guid(1, 0, 0, new byte[8]), "a:1"), new("b", new Guid(2, 0, 0, new byte[8]), "b:1")];
+        using var reign = new PrimaryReign(new Reign(1, 1, "a", ["a", "b"], [.. members]), static _ => { }, options, time, 10, 10);
+        var stream = new Feed("b");
+        Assert.True(reign.Attach(stream, members[1].Uuid, 10));
+        reign.TakeWritten(10, 100, [0]);
+        reign.TakeSynced(100);
+        _ = isWaitedFor ? reign.WaitReliedOnAsync(100, CancellationToken.None) : null;
+
+        for (int second = 1; second <= 4; second++)
+        {
+            Assert.Null(reign.NextChange());
+            time.Go(Return);
+            reign.TakeAcknowledged(stream, 10 + second);
+        }
+
+        Assert.Equal(isWaitedFor, reign.NextChange() is { Member: "b", Adds: false });
+    }
+
     [Fact]
     public async Task A_full_disk_is_told_as_long_as_it_is_full()
     {
