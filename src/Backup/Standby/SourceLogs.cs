@@ -14,7 +14,7 @@ internal sealed class SourceLogs(IFileSystem files, IReadOnlyList<string> archiv
     /// <summary>The clocks of the source's machines are assumed to differ by less.</summary>
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(10);
 
-    /// <summary>An archive that is further behind the home's counts as an obstacle.</summary>
+    /// <summary>An archive that lags the home's archive by more than this is reported as an obstacle.</summary>
     private static readonly TimeSpan ArchiveLag = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Guid, FollowedLog> parts = [];

@@ -132,7 +132,6 @@ internal static class RecoverCommand
     }
 
     /// <summary>The cluster lives, but a replicaset has lost rows.</summary>
-    /// <param name="isOrdered">Asked with the address to order it at, when there is something to be done.</param>
     private static async Task<int> RecoverPartsAsync(PeerReach reach, ReplicasetRecovery plan, Wish wish, CancellationToken cancel)
     {
         Console.Out.Write(plan.Text(DateTimeOffset.Now));

@@ -1,6 +1,3 @@
-using Picodata.Core;
-using Picodata.Sql.Functions;
-
 namespace Picodata.Sql.Plans;
 
 /// <summary>Lists the expressions that one node of a plan computes, without those of its children.</summary>

@@ -91,7 +91,7 @@ internal static class KeyFields
         IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { IsInvalid = false });
     }
 
-    /// <summary>Notes that the fields of an index have got their values. The catalog is loaded anew.</summary>
+    /// <summary>Records that the hidden fields of an index were computed, and reloads the catalog.</summary>
     public static void CountFill(DdlContext context, TableDef table, IReadOnlyList<ColumnDef> columns, IEnumerable<IndexPart> parts) =>
         FieldRewrite.Count(context, table, parts.Select(part => part.Ordinal).Where(ordinal => columns[ordinal].IsKeyField));
 
