@@ -30,7 +30,7 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
         Task reading = ReadAsync(all);
         try
         {
-            bool fits = position.Lsn > 0 && LogComparison.Compare(database.Reigns(), database.LogLsn, new ReplicaPosition(position.Term, position.Lsn)) is { IsOlderPrimary: false, Need: null };
+            bool fits = LogComparison.Continues(database.Reigns(), database.LogLsn, position);
             cursor = fits ? position.Lsn : await SendImageAsync(all.Token).ConfigureAwait(false);
             while (true)
             {

@@ -10,9 +10,13 @@ namespace Picodata.Replication;
 ///   the primary's first reign above T begins at S: rows of the member from S on were not kept;
 ///   T is the primary's last term: the member cannot have more than the primary.
 /// </summary>
-internal static class LogComparison
+public static class LogComparison
 {
-    public static LogVerdict Compare(IReadOnlyList<ReignRow> primary, long primaryLsn, ReplicaPosition member)
+    /// <summary>True when the primary's log has all that the member's has.</summary>
+    public static bool Continues(IReadOnlyList<ReignRow> primary, long primaryLsn, GlobalPosition member) =>
+        Compare(primary, primaryLsn, new ReplicaPosition(member.Term, member.Lsn)) is { IsOlderPrimary: false, Need: null };
+
+    internal static LogVerdict Compare(IReadOnlyList<ReignRow> primary, long primaryLsn, ReplicaPosition member)
     {
         long newest = primary.Count > 0 ? primary[^1].Term : 0;
         if (member.Term > newest)

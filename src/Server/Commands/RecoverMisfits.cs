@@ -1,5 +1,7 @@
 using Picodata.Cluster;
+using Picodata.Replication;
 using Picodata.Sharding;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -24,14 +26,16 @@ internal sealed class RecoverMisfits
         }
 
         StoredLayout layout = StoredLayout.Decode(home.Sight!.Layout.Span);
+        bool getsMaps = Membership.AllKnow(home.Sight.Model, ClusterFeature.ClusterRestores);
 
         // A stray row may be the only one of its bucket: if the home's map is the older one, or the bucket's owner lacks its rows.
         bool mayDelete = !isBehind(home) && !home.Sight.Model.OtherHolders.Except(told.Select(ReplicasetOf)).Any();
         foreach (RecoveryVoice owner in told.Where(holder => holder != home && (isBehind(holder) || isBehind(home))))
         {
             (string name, StoredLayout own) = (ReplicasetOf(owner), StoredLayout.Decode(owner.Sight!.Layout.Span));
-            found.AddRange(own.MisfitsWith(layout, name).Select(misfit => (name, misfit)));
-            mayDelete &= own.Precedes(layout);
+            bool isOlder = LogComparison.Continues(layout.Reigns, layout.Position.Lsn, own.Position);
+            found.AddRange(own.MisfitsWith(layout, name, isOlder, getsMaps).Select(misfit => (name, misfit)));
+            mayDelete &= isOlder;
         }
 
         mayDelete &= !found.Exists(one => one.Misfit.IsMissing);

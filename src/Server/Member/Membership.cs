@@ -76,14 +76,17 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
     /// <summary>Member of the replicaset where sessions write.</summary>
     public bool IsHome => Model.DataReplicaset is { } name && name == self?.ReplicasetName;
 
-    public bool AllKnow(Sql.ClusterFeature feature, ClusterModel? model = null) => Sql.MemberVersions.Know(
-        (model ?? Model).Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), feature);
+    public bool AllKnow(Sql.ClusterFeature feature) => AllKnow(Model, feature);
+
+    /// <summary>The same, by a given catalog.</summary>
+    public static bool AllKnow(ClusterModel model, Sql.ClusterFeature feature) => Sql.MemberVersions.Know(
+        model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), feature);
 
     /// <summary>True when every member runs 0.3.0 or later. Commits ask this, so a catalog that has passed is remembered.</summary>
     public bool AllKnowClusterRestores()
     {
         ClusterModel model = Model;
-        if (model != upgraded && AllKnow(Sql.ClusterFeature.ClusterRestores, model))
+        if (model != upgraded && AllKnow(model, Sql.ClusterFeature.ClusterRestores))
         {
             upgraded = model;
         }

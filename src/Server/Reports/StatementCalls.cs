@@ -19,7 +19,7 @@ internal static class StatementCalls
     public static async Task<(IReadOnlyList<StatementTotal> Totals, IReadOnlyList<string> Silent)> AskAsync(
         InstanceContext here, Membership member, StatementKey? reset, CancellationToken cancel)
     {
-        if (!member.AllKnow(ClusterFeature.ClusterRestores, member.Model))
+        if (!member.AllKnow(ClusterFeature.ClusterRestores))
         {
             return ([], []);
         }

@@ -19,12 +19,10 @@ public sealed record LayoutMisfit(string Text, bool IsStray = false, bool IsMiss
 /// The definitions and bucket maps that a replicaset's rows were stored under. After a recovery from copies, the home and an owner may
 /// have those of different times.
 /// </summary>
-/// <param name="History">The last one is the position in the home's log that they are from. The home also tells where each of its earlier
-/// terms ended.</param>
-public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOnlyList<StoredTable> Tables)
+/// <param name="Position">The position in the home's log that they are from.</param>
+/// <param name="Reigns">The reigns in the replicaset's own log.</param>
+public sealed record StoredLayout(GlobalPosition Position, IReadOnlyList<ReignRow> Reigns, IReadOnlyList<StoredTable> Tables)
 {
-    private long HomeLsn => History[^1].Lsn;
-
     public static StoredLayout Of(Database database)
     {
         using DatabaseImage image = database.OpenImage();
@@ -37,27 +35,29 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
         }
 
         IReadOnlyList<ReignRow> reigns = database.Reigns();
-        IEnumerable<GlobalPosition> ends = reigns.Select(reign => reign.Term).Prepend(0).Zip(
-            reigns.Select(reign => reign.StartLsn - 1).Append(database.LogLsn), (term, lsn) => new GlobalPosition(term, lsn));
-        return new StoredLayout(database.GlobalPosition() is { } copied ? [copied] : [.. ends], tables);
+        var own = new GlobalPosition(reigns.Count > 0 ? reigns[^1].Term : 0, database.LogLsn);
+        return new StoredLayout(database.GlobalPosition() ?? own, reigns, tables);
     }
 
     public static StoredLayout Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
         reader.ReadArrayHead();
-        return new StoredLayout(reader.ReadList(ReadPosition), reader.ReadList(ReadTable));
+        var position = new GlobalPosition(reader.ReadInt64(), reader.ReadInt64());
+        return new StoredLayout(position, reader.ReadList(ReadReign), reader.ReadList(ReadTable));
     }
 
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(2);
-        writer.WriteList(History, position =>
+        writer.WriteArrayHead(4);
+        writer.WriteInt64(Position.Term);
+        writer.WriteInt64(Position.Lsn);
+        writer.WriteList(Reigns, reign =>
         {
             writer.WriteArrayHead(2);
-            writer.WriteInt64(position.Term);
-            writer.WriteInt64(position.Lsn);
+            writer.WriteInt64(reign.Term);
+            writer.WriteInt64(reign.StartLsn);
         });
         writer.WriteList(Tables, table =>
         {
@@ -70,17 +70,16 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
     }
 
     /// <summary>Compares this layout, an owner's, with the home's. A table that only one of them has is a commit like any other.</summary>
-    public IEnumerable<LayoutMisfit> MisfitsWith(StoredLayout home, string owner) =>
+    /// <param name="isOlder">The home's log has this layout's position.</param>
+    /// <param name="getsMaps">False in a cluster with a version before 0.3.0, whose home sends the owners no maps.</param>
+    public IEnumerable<LayoutMisfit> MisfitsWith(StoredLayout home, string owner, bool isOlder, bool getsMaps) =>
         Tables.Join(home.Tables, own => own.Shape.Space.Id, other => other.Shape.Space.Id, (own, other) => (own, other))
-            .SelectMany(pair => Compare(pair.own, pair.other, owner, isOlder: HomeLsn <= home.HomeLsn));
+            .SelectMany(pair => Compare(pair.own, pair.other, owner, isOlder, getsMaps));
 
-    /// <summary>False when the home has lost commits that this owner has heard of. The owner's maps may then be the newer ones.</summary>
-    public bool Precedes(StoredLayout home) => home.History.Any(end => end.Term == History[^1].Term && end.Lsn >= HomeLsn);
-
-    private static GlobalPosition ReadPosition(ref MsgPackReader reader)
+    private static ReignRow ReadReign(ref MsgPackReader reader)
     {
         reader.ReadArrayHead();
-        return new GlobalPosition(reader.ReadInt64(), reader.ReadInt64());
+        return new ReignRow(reader.ReadInt64(), reader.ReadInt64(), Guid.Empty);
     }
 
     private static StoredTable ReadTable(ref MsgPackReader reader)
@@ -89,7 +88,7 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
         return new StoredTable(TableShape.Read(ref reader), reader.ReadBinary().ToArray(), reader.ReadBoolean());
     }
 
-    private IEnumerable<LayoutMisfit> Compare(StoredTable own, StoredTable home, string owner, bool isOlder)
+    private static IEnumerable<LayoutMisfit> Compare(StoredTable own, StoredTable home, string owner, bool isOlder, bool getsMaps)
     {
         // The owner is going to apply that TRUNCATE, and all rows since then are later commits.
         if (isOlder && own.Shape.Truncations != home.Shape.Truncations)
@@ -97,9 +96,9 @@ public sealed record StoredLayout(IReadOnlyList<GlobalPosition> History, IReadOn
             yield break;
         }
 
-        // Versions before 0.3.0 sent the owners no maps.
+        // Rows without a map were stored before the upgrade to 0.3.0.
         string table = $"table {home.Shape.Space.Name}";
-        bool isUnknown = own.Map.IsEmpty && (own.HasRows || Tables.All(other => other.Map.IsEmpty));
+        bool isUnknown = own.Map.IsEmpty && (own.HasRows || !getsMaps);
         HashSet<int> wanted = home.BucketsOf(owner), held = isUnknown ? wanted : own.BucketsOf(owner);
         if (wanted.Except(held).Count() is > 0 and var missing)
         {

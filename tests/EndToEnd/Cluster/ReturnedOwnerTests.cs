@@ -1,3 +1,4 @@
+using Npgsql;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -8,6 +9,7 @@ namespace Picodata.EndToEnd;
 [Trait("turn", "2")]
 public sealed class ReturnedOwnerTests : IAsyncDisposable
 {
+    private const string Fill = "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT g, 0 FROM generate_series(1, 300) g";
     private const string Count = "SELECT count(*) || ' ' || count(DISTINCT id) FROM t";
 
     private readonly ArchivedCluster cluster = new();
@@ -62,6 +64,25 @@ public sealed class ReturnedOwnerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_copy_from_before_the_first_move_lacks_the_buckets_that_came()
+    {
+        await cluster.StartAsync(replicasets: 3);
+        await cluster.Home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = false");
+        await cluster.Home.ScalarAsync(Fill);
+        await using var own = new NpgsqlConnection(cluster.Processes["i2"].ConnectionString + ";Options=-c forward=off");
+        await own.OpenAsync();
+        await using var known = new NpgsqlCommand("SELECT count(*) FROM pg_class WHERE relname = 't'", own);
+        await cluster.Processes.UntilAsync("the owner knows the table", async () => await known.ExecuteScalarAsync() is 1L);
+        await cluster.CopyAsync("i2", "i2-copy");
+        await cluster.Home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+        await cluster.UntilSpreadAsync("t");
+
+        (string plan, _) = await cluster.PlanReturnAsync("i2", "i2-copy");
+
+        Assert.Matches(@"table t: the home gives \d+ buckets to default_2, which lacks all their rows", plan);
+    }
+
+    [Fact]
     public async Task Harmless_changes_do_not()
     {
         await CopyAsync(replicasets: 3);
@@ -76,8 +97,7 @@ public sealed class ReturnedOwnerTests : IAsyncDisposable
     private async Task CopyAsync(int replicasets)
     {
         await cluster.StartAsync(replicasets: replicasets);
-        await cluster.Home.ScalarAsync(
-            "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT g, 0 FROM generate_series(1, 300) g");
+        await cluster.Home.ScalarAsync(Fill);
         await cluster.UntilSpreadAsync("t");
         await cluster.UntilArchivedAsync();
         await cluster.CopyAsync("i2", "i2-copy");

@@ -1,3 +1,4 @@
+using Picodata.Replication;
 using Picodata.Sharding;
 using Picodata.Storage;
 using Xunit;
@@ -15,9 +16,10 @@ public sealed class StoredLayoutTests
     [InlineData(2, 50, false)]
     public void An_owner_precedes_the_home_only_if_the_home_has_kept_its_position(long term, long lsn, bool precedes)
     {
-        var home = new StoredLayout([new GlobalPosition(1, 100), new GlobalPosition(3, 500)], []);
-        var owner = new StoredLayout([new GlobalPosition(term, lsn)], []);
+        ReignRow[] reigns = [new(1, 1, Guid.Empty), new(3, 101, Guid.Empty)];
+        StoredLayout home = StoredLayout.Decode(new StoredLayout(new GlobalPosition(3, 500), reigns, []).Encode());
+        StoredLayout owner = StoredLayout.Decode(new StoredLayout(new GlobalPosition(term, lsn), [], []).Encode());
 
-        Assert.Equal(precedes, StoredLayout.Decode(owner.Encode()).Precedes(StoredLayout.Decode(home.Encode())));
+        Assert.Equal(precedes, LogComparison.Continues(home.Reigns, home.Position.Lsn, owner.Position));
     }
 }

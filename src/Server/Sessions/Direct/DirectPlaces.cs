@@ -73,7 +73,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         DirectOwner? nearest = self is null ? null : primaries.GetValueOrDefault(self.ReplicasetName);
 
         // A home of 0.2.0 could not take a block's savepoints and settings over.
-        bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
+        bool isUpgraded = Membership.AllKnow(model, ClusterFeature.ClusterRestores);
         var tiers = model.Buckets.GroupBy(row => row.Tier).Where(rows => isUpgraded && model.Tiers.ContainsKey(rows.Key))
             .Select(rows => KeyValuePair.Create(rows.Key, new TierOwners(model.Tiers[rows.Key], rows, primaries, nearest)))
             .Where(tier => tier.Value.IsSpread).ToDictionary(StringComparer.Ordinal);

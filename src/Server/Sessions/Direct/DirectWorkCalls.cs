@@ -27,7 +27,7 @@ internal static class DirectWorkCalls
     {
         ClusterModel model = member.Model;
         var work = new DirectWork();
-        if (!model.OtherHolders.Any() || !member.AllKnow(ClusterFeature.ClusterRestores, model))
+        if (!model.OtherHolders.Any() || !Membership.AllKnow(model, ClusterFeature.ClusterRestores))
         {
             return work;
         }
