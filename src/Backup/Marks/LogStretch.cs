@@ -48,25 +48,12 @@ internal sealed class LogStretch
             }
 
             stretch.LastWanted = cursor.Place;
-            stretch.MovesBuckets |= isChange && WritesMap(transaction);
+            stretch.MovesBuckets |= isChange && SpreadingMaps.AreLeftBy(transaction, home: "");
             stretch.Wanted += isChange ? 1 : 0;
             stretch.FirstTime ??= isChange ? cursor.Time : null;
         }
 
         stretch.End = cursor.Place;
         return stretch;
-    }
-
-    private static bool WritesMap(in LogTransaction transaction)
-    {
-        foreach (ref readonly LogRow row in transaction.Rows)
-        {
-            if (SchemaKeys.Map(row.Body.SpaceId, transaction.Block.Bytes(row.Body.Tuple)) is not null)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

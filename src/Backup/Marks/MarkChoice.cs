@@ -129,7 +129,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     private PointInTime? Exactly(PointInTime point, ClusterMark mark, ClusterMark next, LogStretch own, LogStretch[] others)
     {
         int[] busy = [.. Enumerable.Range(0, others.Length).Where(i => others[i].Wanted + others[i].Later > 0)];
-        if (busy.Length == 0 && !own.MovesBuckets)
+        if (busy.Length == 0 && !own.MovesBuckets && mark.Parts.Zip(others).All(pair => IsKnownToTarget(pair.First, pair.Second, next)))
         {
             return point with { Place = home.Place, Time = home.Time };
         }
@@ -154,6 +154,10 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
             }
             : null;
     }
+
+    /// <summary>The next mark does not name a replicaset that was drained. Its archive has to show by itself that it is complete.</summary>
+    private bool IsKnownToTarget(MarkedPart part, LogStretch log, ClusterMark next) =>
+        next.Parts.Any(later => later.Uuid == part.Uuid) || log.PassesTarget || Until <= logs.ArchiveOf(part.Uuid).CompleteUntil;
 
     /// <summary>No later mark is reached, so each archive has to show by itself that it has all commits up to the target.</summary>
     private void RequireEnds(ClusterMark mark, LogStretch[] others)

@@ -39,24 +39,12 @@ internal sealed class MarkTrail
     /// <param name="before">The position and time of the transaction before this one.</param>
     public void Take(in LogTransaction transaction, LogPlace before, DateTimeOffset time)
     {
-        var maps = new SpreadingMaps(backup.Replicaset);
-        foreach (ref readonly LogRow row in transaction.Rows)
+        if (IsSharded && transaction.Rows is [var only] && transaction.Block.Bytes(only.Body.Tuple) is var tuple
+            && ClusterMark.Read(only.Body.SpaceId, tuple) is { } mark && mark.Home.Lsn >= within[^1].Home.Lsn)
         {
-            if (row.Body.SpaceId != SystemSpaces.Schema)
-            {
-                continue;
-            }
-
-            bool isDelete = row.Header.Type == RequestType.Delete;
-            ReadOnlySpan<byte> bytes = transaction.Block.Bytes(isDelete ? row.Body.Key : row.Body.Tuple);
-            maps.Take(SystemSpaces.Schema, bytes, isDelete);
-            if (IsSharded && !isDelete && ClusterMark.Read(SystemSpaces.Schema, bytes) is { } mark && mark.Home.Lsn >= within[^1].Home.Lsn)
-            {
-                Take(mark);
-            }
+            Take(mark);
         }
-
-        if (maps.AreLeft)
+        else if (SpreadingMaps.AreLeftBy(transaction, backup.Replicaset))
         {
             spreadAt = transaction.Rows[^1].Header.Lsn;
             within.AddRange(IsSharded ? [] : [new ClusterMark(time, before, [], [])]);

@@ -34,7 +34,9 @@ public sealed class Marker
     /// <summary>The home's LSN if nothing was committed there since the last cut; otherwise less.</summary>
     private long markedLsn = -1;
 
+    /// <summary>Negative while the last primary may still owe a mark for rows that left the home and came back.</summary>
     private long markedMapChanges;
+
     private TimeSpan cutTime;
     private volatile ClusterMark? last;
 
@@ -43,6 +45,7 @@ public sealed class Marker
         (this.coordinator, this.environment, this.life) = (coordinator, environment, life);
         backlog = new MarkBacklog(environment.ArchivedLsn);
         last = coordinator.Database.LastMark();
+        markedMapChanges = environment.OtherReplicasets().Any() ? -1 : 0;
     }
 
     public MarkState State => backlog.State;
@@ -50,7 +53,7 @@ public sealed class Marker
     private TimeProvider Time => environment.Time;
 
     /// <summary>False for a cluster that has all its rows at the home, and whose log says so.</summary>
-    private bool MayNeedMarks => coordinator.HasSpread || last?.IsSharded() == true;
+    private bool MayNeedMarks => coordinator.HasSpread || last?.IsSharded() == true || markedMapChanges < 0;
 
     /// <summary>Takes marks until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)

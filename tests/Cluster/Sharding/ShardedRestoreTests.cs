@@ -172,6 +172,51 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_primary_logs_the_mark_that_the_last_one_owed_for_rows_that_left_and_came_back()
+    {
+        foreach (SpreadTable table in SpreadBank.Tables)
+        {
+            await bank.MoveAsync(table, "home", _ => true);
+        }
+
+        await MarkAsync();
+        await BackUpAsync();
+        await bank.MoveAsync(Table, "west", _ => true);
+        await bank.MoveAsync(Table, "home", _ => true);
+        await bank.BeginReignAsync(Survival.Everything);
+        await SetAsync(0, 7);
+        await bank.Coordinator.Marks.MarkAsync();
+
+        PointInTime point = await FindAsync(RecoveryTarget.Newest);
+
+        Assert.Empty(point.LeftOut);
+        Assert.Equal(RowsNow(), RowsAt(point));
+    }
+
+    /// <summary>No later mark names west, so none shows that its archive lacks its part of a transaction.</summary>
+    [Fact]
+    public async Task A_time_between_marks_is_not_exact_if_the_archive_of_a_drained_replicaset_ends_before_it()
+    {
+        await BackUpAsync();
+        await MarkAsync();
+        await Backups.ShipAsync();
+        SortedDictionary<long, long> marked = RowsNow();
+        await PassTimeAsync();
+        await SetAsync(KeyAt("west"), 1);
+        await SetAsync(KeyAt("home"), 2);
+        DateTimeOffset time = await PassTimeAsync();
+        foreach (SpreadTable table in SpreadBank.Tables)
+        {
+            await bank.MoveAsync(table, "home", bucket => bucket % 3 == 1);
+        }
+
+        await MarkAsync();
+        await Backups.ShipAsync(except: "west");
+
+        Assert.Equal(marked, RowsAt(Backups.Search().Find(RecoveryTarget.AtTime(time))));
+    }
+
+    [Fact]
     public async Task An_encrypted_incremental_backup_holds_logs_and_leads_to_the_marks_in_them()
     {
         using var reader = ReaderKeys.Get();
