@@ -75,6 +75,9 @@ internal sealed class MarkBacklog(Func<long?> homeArchivedLsn)
             }
         }
 
-        return homeArchivedLsn() >= lsn ? null : "the archive of the home replicaset is lagging: see the log of its primary";
+        // After a mark without other replicasets the marker may rest for good. The home's archive then reports its own lag.
+        return !mark.IsSharded() || homeArchivedLsn() >= lsn
+            ? null
+            : "the archive of the home replicaset is lagging: see the log of its primary";
     }
 }

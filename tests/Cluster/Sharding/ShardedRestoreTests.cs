@@ -189,6 +189,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
 
         PointInTime point = await FindAsync(RecoveryTarget.Newest);
 
+        Assert.Null(bank.Coordinator.Marks.State.ExposedSince);
         Assert.Empty(point.LeftOut);
         Assert.Equal(RowsNow(), RowsAt(point));
     }
