@@ -60,9 +60,9 @@ public sealed partial class Database
         return new DatabaseImage(view, clock, LogComponent, lsn, isGlobal: true);
     }
 
-    /// <summary>What the log had when a version of the catalog was first asked about.</summary>
     /// <summary>The generation changes when commits are taken back. The log may then end before the mark.</summary>
     private (long, long, long) DefinitionsState => (Engine.Catalog.Version, Volatile.Read(ref notedDefinitions), Engine.Generation);
 
+    /// <summary>What the log had when a version of the catalog was first asked about.</summary>
     private sealed record DefinitionsMark((long, long, long) State, long Lsn);
 }
