@@ -36,8 +36,8 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private Guid preparedAs;
     private bool isOver;
 
-    /// <summary>The owner's SQL engine; null where there is none.</summary>
-    public IFragments? Fragments { get; init; }
+    /// <summary>Gives the owner's SQL engine; null until that has opened.</summary>
+    public Func<IFragments?> Fragments { get; init; } = () => null;
 
     /// <summary>The writes that were not taken back.</summary>
     internal int WriteCount => transaction.WriteCount;
@@ -117,9 +117,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {
         await OpenViewAsync(default).ConfigureAwait(false);
-        IFragments engine = Fragments ?? throw new DbException(SqlStates.ConnectionFailure, "the instance that holds the rows is starting", hint: "try again");
+        IFragments engine = Fragments() ?? await StartingEngine.WaitAsync(Fragments, reign.Time, statement).ConfigureAwait(false);
         var ending = CancellationTokenSource.CreateLinkedTokenSource(statement);
-        return await BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending }, stop).ConfigureAwait(false);
+        return await BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending, Engine = engine }, stop).ConfigureAwait(false);
     }
 
     public async ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop = default)
@@ -127,7 +127,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         Scan running = scans[scan];
         bool hasMore;
         await using (stop.UnsafeRegister(static scan => ((Scan)scan!).Computing?.Cancel(), running).ConfigureAwait(false))
-            hasMore = running.Computing is null ? FillPage(running) : await Fragments!.ComputeAsync(() => FillPage(running)).ConfigureAwait(false);
+            hasMore = running.Computing is null ? FillPage(running) : await running.Engine!.ComputeAsync(() => FillPage(running)).ConfigureAwait(false);
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         if (!hasMore)
             await EndScanAsync(scan).ConfigureAwait(false);
@@ -473,6 +473,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         /// <summary>Not null: rows are made, not found, and this ends the making.</summary>
         public CancellationTokenSource? Computing { get; init; }
+
+        /// <summary>The engine that computes the rows of a fragment.</summary>
+        public IFragments? Engine { get; init; }
 
         /// <summary>Writes what is wanted of the row where the cursor stands.</summary>
         public void Give(MsgPackWriter output)

@@ -299,7 +299,7 @@ internal sealed class BranchStream(
 
     private void Begin(MsgPackReader reader)
     {
-        branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts, Direct = Direct };
+        branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments, Parts = Parts, Direct = Direct };
         term = reader.ReadInt64();
         traffic = default;
     }

@@ -169,6 +169,24 @@ public sealed class RemoteBranchTests
     }
 
     [Fact]
+    public async Task A_branch_that_began_before_the_engine_opened_runs_its_fragments()
+    {
+        var endless = new EndlessRows();
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch branch = await BeginAsync(owners);
+        await WriteAsync(branch, BranchWrite.Insert, 1, 10);
+        using var stop = new CancellationTokenSource();
+
+        Task<BranchRows> rows = branch.RunAsync(new byte[] { 0x90 }, stop.Token).AsTask();
+        owner.Fragments = endless;
+
+        await Task.WhenAny(endless.Begun.WaitAsync(TestContext.Current.CancellationToken), rows);
+        await stop.CancelAsync();
+        Assert.Equal(SqlStates.QueryCanceled, (await Assert.ThrowsAsync<DbException>(() => rows)).SqlState);
+    }
+
+    [Fact]
     public async Task An_owner_that_is_starting_gives_an_error_that_drivers_retry()
     {
         await using TestOwner owner = await TestOwner.StartAsync();

@@ -105,7 +105,7 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
     private async ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, int of)
     {
         await PassAsync(replicaset, "begin");
-        var branch = new TestBranch(this, replicaset, new Branch(owners[replicaset], isolation) { Fragments = Fragments(replicaset) });
+        var branch = new TestBranch(this, replicaset, new Branch(owners[replicaset], isolation) { Fragments = () => Fragments(replicaset) });
         lock (gate)
         {
             if (of != reign)
