@@ -142,7 +142,7 @@ internal sealed class CatalogLoader
             IsSystem = isSystem,
             Owner = owner,
             Distribution = distribution,
-            Place = PlaceOf(distribution, place),
+            Place = PlaceOf(distribution, place, extra),
             IsUnlogged = space.IsTemporary,
             AwaitedBackup = WaitingTables.BackupOf(name, extra),
             IsEmptiedAtCommit = extra.IsEmptiedAtCommit,
@@ -170,7 +170,7 @@ internal sealed class CatalogLoader
         if (!hasSameTypes || former!.Tables.GetValueOrDefault(space.Id) is not { IsReusable: true, Table: var known } same
             || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
             || (!space.IsSystem && (known.SchemaOid, known.Schema) != (place.Oid, place.Name)) || generated.ContainsKey(space.Id)
-            || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !HasSameLinks(known) || !HasSamePlace(known, place))
+            || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !HasSameLinks(known) || !HasSamePlace(known, place, extra))
         {
             return null;
         }
@@ -190,14 +190,14 @@ internal sealed class CatalogLoader
     private bool HasSameLinks(TableDef known) =>
         known.Triggers.SequenceEqual(rows.Routines.TriggersOf(known.Oid)) && known.ReferringKeys.SequenceEqual(KeysByParent[known.SpaceId]);
 
-    private bool HasSamePlace(TableDef known, SchemaDef place)
+    private bool HasSamePlace(TableDef known, SchemaDef place, TableExtras extra)
     {
         Distribution distribution = distributions.GetValueOrDefault(known.SpaceId) ?? Distribution.Global;
         return distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier
-            && distribution.Columns.SequenceEqual(known.Distribution.Columns) && known.Place == PlaceOf(distribution, place);
+            && distribution.Columns.SequenceEqual(known.Distribution.Columns) && known.Place == PlaceOf(distribution, place, extra);
     }
 
-    private TablePlace PlaceOf(Distribution distribution, SchemaDef place)
+    private TablePlace PlaceOf(Distribution distribution, SchemaDef place, TableExtras extra)
     {
         // A backup may come from a cluster with other tiers.
         TableTier own = distribution.Tier is { } name ? tiers.GetValueOrDefault(name, defaultTier) : defaultTier;
@@ -205,7 +205,7 @@ internal sealed class CatalogLoader
             own.Name,
             IsInDefaultTier: distribution.Tier is null || distribution.Tier == defaultTier.Name,
             own.BucketCount > 0 ? own.BucketCount : TablePlace.Default.BucketCount,
-            ReplicasetOf(distribution, place));
+            extra.StagedAt ?? ReplicasetOf(distribution, place));
     }
 
     private string? ReplicasetOf(Distribution distribution, SchemaDef place) =>

@@ -71,7 +71,10 @@ public sealed class SpreadObstacle
         table is { Distribution: { Kind: DistributionKind.ShardedByColumns, Columns.Count: > 0 }, IsSystem: false, Space.IsLocal: false };
 
     /// <summary>Returns the first obstacle of a sharded table, or null if it can be spread.</summary>
-    internal static SpreadObstacle? Find(TableDef table)
+    internal static SpreadObstacle? Find(TableDef table) => Find(table, isPlaced: table.Replicaset is not null);
+
+    /// <summary>The same, for a table that is going to be placed or released.</summary>
+    internal static SpreadObstacle? Find(TableDef table, bool isPlaced)
     {
         if (table.IsUnlogged)
         {
@@ -84,7 +87,7 @@ public sealed class SpreadObstacle
             return new SpreadObstacle(table, Cause.ForeignFormat);
         }
 
-        if (table.Replicaset is null && OfKeys(table) is { } ofKeys)
+        if (!isPlaced && OfKeys(table) is { } ofKeys)
         {
             return ofKeys;
         }
@@ -111,7 +114,7 @@ public sealed class SpreadObstacle
         IEnumerable<Relation> relations, CatalogSnapshot catalog, Predicate<string> isSpread) =>
         relations.OfType<TableDef>().Select(table => catalog.FindTableBySpace(table.SpaceId)).OfType<TableDef>().Distinct()
             .Where(table => IsSharded(table) && catalog.HoldsRows(table) && !catalog.SchemaOf(table).IsTemporary)
-            .Select(Find).OfType<SpreadObstacle>().Select(obstacle => obstacle.AtRoot(catalog)).DistinctBy(obstacle => obstacle.table)
+            .Select(table => Find(table)?.AtRoot(catalog)).OfType<SpreadObstacle>().DistinctBy(obstacle => obstacle.table)
             .GroupBy(obstacle => obstacle.table.Replicaset is null ? obstacle.table.Tier : null)
             .Where(tier => tier.Key is null || isSpread(tier.Key)).SelectMany(tier => tier);
 

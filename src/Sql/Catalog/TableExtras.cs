@@ -44,6 +44,9 @@ internal sealed record TableExtras
     /// <summary>Kept as <c>awaits</c>, only while the table waits for its rows (<see cref="WaitingTables"/>).</summary>
     public string? AwaitedBackup { get; init; }
 
+    /// <summary>Kept as <c>staged_at</c>, only while a restore fills a table that is going to be placed at this replicaset.</summary>
+    public string? StagedAt { get; init; }
+
     /// <summary>Kept as <c>materialized</c>, only for a materialized view.</summary>
     public MaterializedView? Materialized { get; init; }
 
@@ -74,7 +77,7 @@ internal sealed record TableExtras
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
         row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1)
-            + (AwaitedBackup is null ? 0 : 1) + (Materialized is null ? 0 : 1) + (Rewrites.IsEmpty ? 0 : 1));
+            + (AwaitedBackup is null ? 0 : 1) + (StagedAt is null ? 0 : 1) + (Materialized is null ? 0 : 1) + (Rewrites.IsEmpty ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -152,6 +155,9 @@ internal sealed record TableExtras
                 case "awaits":
                     extras = extras with { AwaitedBackup = reader.ReadString() };
                     break;
+                case "staged_at":
+                    extras = extras with { StagedAt = reader.ReadString() };
+                    break;
                 case "materialized":
                     extras = extras with { Materialized = MaterializedView.Read(ref reader) };
                     break;
@@ -218,6 +224,12 @@ internal sealed record TableExtras
         {
             row.WriteString("awaits");
             row.WriteString(AwaitedBackup);
+        }
+
+        if (StagedAt is not null)
+        {
+            row.WriteString("staged_at");
+            row.WriteString(StagedAt);
         }
 
         if (!Rewrites.IsEmpty)

@@ -43,6 +43,15 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
     /// <summary>The same, but null if it is missing.</summary>
     public SchemaDef? Find(SchemaDef past) => Find(places.Find(past.Oid)?.Name ?? past.Name);
 
+    /// <summary>Where the tables of one of these schemas are going to be placed; null if nowhere.</summary>
+    public string? ReplicasetOf(SchemaDef schema)
+    {
+        bool mayPlace = roots.Request.Requester is not { } user || PlacementDdl.MayPlace(context, user);
+        return present.FindSchema(schema.Oid)?.Replicaset ?? (mayPlace ? schema.Replicaset : null)
+            ?? present.FindDatabase(places.Database)?.Replicaset
+            ?? (mayPlace && places.IsRestored(roots.Database.Oid) ? roots.Database.Replicaset : null);
+    }
+
     private SchemaDef? Find(string name) =>
         restored.GetValueOrDefault(name)
             ?? (present.FindSchema(places.Database, name) is { IsSystem: false, IsTemporary: false } one ? one : null);

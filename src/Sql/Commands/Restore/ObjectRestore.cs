@@ -31,18 +31,19 @@ internal sealed class ObjectRestore : IDisposable
     }
 
     /// <summary>Creates an empty space for each table. Returns them by the spaces of the past.</summary>
-    /// <param name="isPlan">The spaces get no rows, so no tier is claimed for them.</param>
+    /// <param name="isPlan">The spaces get no rows, so no tier or replicaset is claimed for them.</param>
     public Dictionary<uint, uint> Stage(DdlContext context, bool isPlan)
     {
         RestoreRoots roots = Roots(context);
         roots.Include(LostMaterializedViews.Find(roots, context.Catalog));
-        return StagedTables.Create(context, roots, isPlaced: !isPlan);
+        return StagedTables.Create(context, roots, getsRows: !isPlan);
     }
 
     public RestoreLine[] Finish(DdlContext context, IReadOnlyDictionary<uint, uint> staged)
     {
         RestoreRoots roots = Roots(context);
         roots.Include(staged.Keys.Select(space => roots.Find(CatalogOids.Table(space))!).Where(table => !roots.Has(table.Oid)));
+        TableDef[] away = [.. staged.Values.Select(context.Catalog.FindTableBySpace).OfType<TableDef>().Where(context.IsSpread)];
         var report = new RestoreReport();
         var places = new Relocation(past, roots.Database, followsTables: request.Wishes[0].From.Table is null);
         var plan = new ObjectPlan(context, roots, places, report);
@@ -55,6 +56,7 @@ internal sealed class ObjectRestore : IDisposable
         rights.WriteLargeObjects();
         rights.WritePrivileges();
         context.Reload();
+        StagedTables.RequireFinalPlaces(context, away);
         NameBrokenTexts(context, Texts(context, plan).Where(text => !older.Contains(Key(text))), report);
         NameMissing(context, places, report);
         past.UnknownKeys().ForEach(key => report.LeaveOut($"the catalog's row {key}: this version does not know its kind"));

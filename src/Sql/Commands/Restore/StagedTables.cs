@@ -11,9 +11,11 @@ namespace Picodata.Sql.Commands;
 internal static class StagedTables
 {
     /// <summary>Returns the staged spaces by the spaces of the past.</summary>
-    /// <param name="isPlaced">A table of another tier than the home's gets its buckets there.</param>
-    public static Dictionary<uint, uint> Create(DdlContext context, RestoreRoots roots, bool isPlaced)
+    /// <param name="getsRows">A table that is going to be placed, or is of another tier than the home's, gets its buckets there.</param>
+    public static Dictionary<uint, uint> Create(DdlContext context, RestoreRoots roots, bool getsRows)
     {
+        var namespaces = new NamespacePlan(context, roots, new Relocation(roots.Past, roots.Database, false), new FreeOids(context));
+        namespaces.Make();
         var staged = new Dictionary<uint, uint>();
         var names = new HashSet<string>();
         foreach ((TableDef table, ObjectWish wish) in roots.Tables)
@@ -21,14 +23,15 @@ internal static class StagedTables
             context.Evaluation.ThrowIfCancelled();
             string name = WaitingTables.Prefix + (table.PartitionLink is null ? wish.To.Table ?? table.Name : table.Name);
             context.SchemaForNew(new ObjectName([name]), CatalogKind.Table, isTemporary: true);
-            staged[table.SpaceId] = Create(context, table, context.FreeName(name, names, name));
+            string? replicaset = MayBePlaced(table) ? namespaces.ReplicasetOf(namespaces.For(roots.Find(table.Oid)!, wish)) : null;
+            staged[table.SpaceId] = Create(context, table, context.FreeName(name, names, name), replicaset);
         }
 
         context.Reload();
         foreach (TableDef table in staged.Values.Select(space => context.Catalog.FindTableBySpace(space)!))
         {
-            if (isPlaced && table.Spread is { } spread && table.Tier != context.HomeTier
-                && !context.Shards!.TryPlace(context.Transaction, spread))
+            if (getsRows && table.Spread is { } spread && (table.Replicaset is not null || table.Tier != context.HomeTier)
+                && context.Shards?.TryPlace(context.Transaction, spread) == false)
             {
                 throw new UnclaimedPlaceException(spread);
             }
@@ -37,10 +40,28 @@ internal static class StagedTables
         return staged;
     }
 
-    private static uint Create(DdlContext context, TableDef table, string name)
+    /// <summary>
+    /// Call this when the definitions are written. A placement may have ended while the rows were loaded. A table that needs its rows
+    /// together then has to fetch them to the home.
+    /// </summary>
+    /// <param name="away">The staged definitions of the tables that had a bucket map.</param>
+    public static void RequireFinalPlaces(DdlContext context, IEnumerable<TableDef> away)
+    {
+        if (away.FirstOrDefault(staged => context.Catalog.FindTableBySpace(staged.SpaceId)!.Spread is null) is { } misplaced)
+        {
+            throw new RowsElsewhereException(misplaced.Spread!, false);
+        }
+    }
+
+    /// <summary>A key of a user's type cannot be staged as it is, except an enum. Such a table moves after the restore.</summary>
+    private static bool MayBePlaced(TableDef table) => SpreadObstacle.IsSharded(table) && SpreadObstacle.Find(table, isPlaced: true) is null
+        && table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])
+            .All(column => UserType.Of(column.Type) is null || column.Type.Definition is EnumType);
+
+    private static uint Create(DdlContext context, TableDef table, string name, string? replicaset)
     {
         uint id = context.NewSpaceId();
-        Distribution distribution = DistributionOf(context, table);
+        Distribution distribution = DistributionOf(context, table, isPlaced: replicaset is not null);
         ColumnDef[] columns = [.. table.Columns.Select(column => Bare(column, distribution.Columns.Contains(column.Ordinal)))];
         context.Writer.Insert(
             SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), table.IsUnlogged, columns));
@@ -51,14 +72,14 @@ internal static class StagedTables
                 SystemSpaces.Index, RowEdit.With(index.Tuple, (0, SystemRows.Of(id)), (2, SystemRows.Of($"{id}_{index.Id}"))));
         }
 
-        context.PutExtras(id, new TableExtras { AwaitedBackup = "" });
+        context.PutExtras(id, new TableExtras { AwaitedBackup = "", StagedAt = replicaset });
         return id;
     }
 
     /// <summary>
-    /// A table whose rows have to stay together is staged at the home without a distribution key, so that no bucket moves.
+    /// A table whose rows have to stay together is staged at the home without a distribution key, unless it is placed.
     /// </summary>
-    private static Distribution DistributionOf(DdlContext context, TableDef table)
+    private static Distribution DistributionOf(DdlContext context, TableDef table, bool isPlaced)
     {
         if (table.Distribution.Kind != DistributionKind.ShardedByColumns)
         {
@@ -68,7 +89,7 @@ internal static class StagedTables
         TableTier tier = context.Tiers.FirstOrDefault(one => one.Name == table.Tier && one is { BucketCount: > 0, HasInstances: true })
             ?? context.Tiers.First(one => one.IsDefault);
         return table.Spread is null or { IsWhole: true }
-            ? table.Distribution with { Columns = [], Tier = context.HomeTier }
+            ? table.Distribution with { Columns = isPlaced ? table.Distribution.Columns : [], Tier = context.HomeTier }
             : table.Distribution with { Tier = tier.Name };
     }
 
