@@ -44,7 +44,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     {
         using BackedRows rows = BackedRows.Open(files, path, keys);
         string backup = rows.Manifest.Name;
-        await cluster.QueryAsync("SET statement_timeout = 0; SET default_transaction_isolation = 'read committed'", cancel);
+        await cluster.QueryAsync(ObjectLoad.SessionSettings, cancel);
         if (await cluster.ScalarAsync($"SELECT pg_try_advisory_lock({LockKey})", cancel) != "t")
         {
             throw new ConfigException("another run is loading rows into this cluster right now");
@@ -54,7 +54,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         Dictionary<uint, TableRows> tables = await FindWaitingAsync(cluster, loader, rows.Manifest, cancel);
         string names = string.Join(", ", tables.Values.Select(table => table.Wanted.Name));
         await cluster.LogAsync($"rows of backup {backup} are being loaded: {names}", cancel);
-        await UntilSettledAsync(cluster, cancel);
+        await UntilSettledAsync(cluster, tables.Values.Any(table => table.HasOwnPlace), cancel);
         await CopyAsync(rows, loader, tables, cancel);
         foreach (TableRows table in tables.Values)
         {
@@ -78,15 +78,15 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
                 continue;
             }
 
-            long there = (await loader.SumAsync(table.Id, cancel)).Rows;
-            if (there > 0 && line.Name is not null)
+            (long Rows, string Fingerprint) there = await loader.SumAsync(table.Id, cancel);
+            if (there.Rows > 0 && line.Name is not null)
             {
                 // an older version may have loaded them through SQL, which can change stored values
                 await cluster.RestoreAsync($"CLEAR {table.Id}", cancel);
-                there = 0;
+                there = default;
             }
 
-            tables[table.Id] = new TableRows(table, there, line.Name);
+            tables[table.Id] = new TableRows(table, there, line.Name) { HasOwnPlace = line.Number > 0 };
         }
 
         string others = string.Join(", ", waiting.Select(line => line.Text).Where(other => other.Length > 0).Distinct());
@@ -97,17 +97,22 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     /// <summary>
     /// Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.
     /// </summary>
-    private async Task UntilSettledAsync(PgClient cluster, CancellationToken cancel)
+    /// <param name="hasOwnPlaces">Some table is placed, or in another tier than the home's.</param>
+    private async Task UntilSettledAsync(PgClient cluster, bool hasOwnPlaces, CancellationToken cancel)
     {
         const string replicasets = "SELECT count(*) FROM _pico_replicaset WHERE state = 'ready'",
             rebalancing = "SELECT count(*) FROM _pico_db_config WHERE key = 'rebalancer_enabled' AND value::TEXT = 'true'",
-            moving = "SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active'";
+            moving = """
+                SELECT (SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active')
+                    + (SELECT count(*) FROM _pico_placement JOIN _pico_replicaset ON name = replicaset
+                        WHERE state = 'ready' AND pending_tables > 0)
+                """;
         if (await cluster.ScalarAsync(replicasets, cancel) is "0" or "1")
         {
             return;
         }
 
-        if (await cluster.ScalarAsync(rebalancing, cancel) == "0")
+        if (!hasOwnPlaces && await cluster.ScalarAsync(rebalancing, cancel) == "0")
         {
             throw new ConfigException("rebalancer_enabled is off: all rows would go to one replicaset. "
                 + "Run ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
@@ -139,9 +144,8 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         {
             if (tables.TryGetValue(space, out TableRows? table))
             {
-                table.Read.Add(tuple);
                 loading = table.Wanted.Name;
-                if (table.Read.Rows > table.There)
+                if (table.Take(tuple))
                 {
                     loader.Add(space, tuple);
                 }
@@ -183,16 +187,31 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         await cluster.RestoreAsync(string.Join(";\n", steps), CancellationToken.None);
     }
 
-    /// <param name="there">The number of rows that an earlier run has committed.</param>
+    /// <param name="there">The rows that an earlier run has committed.</param>
     /// <param name="olderName">The SQL name that a version before 0.3.0 has given the table; null if it has its own.</param>
-    private sealed class TableRows(BackedTable wanted, long there, string? olderName)
+    private sealed class TableRows(BackedTable wanted, (long Rows, string Fingerprint) there, string? olderName)
     {
         public RowSum Read;
 
+        private bool continues = there.Rows == 0;
+
         public BackedTable Wanted => wanted;
 
-        public long There => there;
+        /// <summary>True for a table that leaves the home without the rebalancer.</summary>
+        public bool HasOwnPlace { get; init; }
 
         public string? OlderName => olderName;
+
+        /// <summary>
+        /// Counts the backup's next row, and returns true if it has to be sent. None is sent unless the rows that are there are the
+        /// backup's first ones: a replicaset may have lost some since.
+        /// </summary>
+        public bool Take(ReadOnlySpan<byte> tuple)
+        {
+            bool isMissing = continues;
+            Read.Add(tuple);
+            continues |= Read.Rows == there.Rows && Read.ToString() == there.Fingerprint;
+            return isMissing;
+        }
     }
 }

@@ -136,6 +136,18 @@ public sealed class LaterRowsTests : IAsyncLifetime
         Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second WHERE id BETWEEN 1 AND 100", default));
     }
 
+    /// <summary>One replicaset has lost its last commit, so the rows that are there are not the first ones of the backup.</summary>
+    [Fact]
+    public async Task So_is_a_table_that_has_later_rows_without_the_earlier_ones()
+    {
+        var loader = new StoredRowLoader(cluster.Session);
+        loader.Add(await SpaceAsync("second"), [0x91, 100]);
+        await loader.FlushAsync(default);
+        Assert.Contains("It was emptied", (await Assert.ThrowsAsync<ConfigException>(() => LoadAsync())).Message, StringComparison.Ordinal);
+        await LoadAsync();
+        Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second", default));
+    }
+
     [Fact]
     public async Task A_table_that_waits_does_not_take_the_rows_of_a_backup_made_meanwhile()
     {

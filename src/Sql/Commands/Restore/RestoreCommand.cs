@@ -38,7 +38,7 @@ internal sealed class RestoreCommand(
         {
             RestoreStep.Rows => await InsertAsync(statement, output).ConfigureAwait(false),
             RestoreStep.Sum => await SumAsync(statement).ConfigureAwait(false),
-            RestoreStep.List => WaitingTableDdl.List(transaction.Catalog),
+            RestoreStep.List => WaitingTableDdl.List(transaction.Catalog, instance.Tier),
             RestoreStep.Plan => await PlanAsync(statement, output).ConfigureAwait(false),
             RestoreStep.Stage => await StageAsync(statement, output).ConfigureAwait(false),
             RestoreStep.Finish => await FinishAsync(statement).ConfigureAwait(false),

@@ -7,12 +7,16 @@ namespace Picodata.Sql.Commands;
 /// <summary>Lists, marks and releases <see cref="WaitingTables"/>.</summary>
 internal static class WaitingTableDdl
 {
-    /// <summary>For each waiting table: its space, its backup, and its SQL name if an older version has renamed it.</summary>
-    public static IEnumerable<RestoreLine> List(CatalogState state) =>
+    /// <summary>
+    /// For each waiting table: its space, its backup, and its SQL name if an older version has renamed it. The number is 1 if it leaves
+    /// the home without the rebalancer.
+    /// </summary>
+    public static IEnumerable<RestoreLine> List(CatalogState state, string homeTier) =>
         from table in state.Catalog.AllRelations.OfType<TableDef>()
         where table.AwaitedBackup is not null
         let isRenamed = state.ExtrasOf(table.SpaceId).AwaitedBackup is null
-        select new RestoreLine(RestoreLine.Table, table.AwaitedBackup!, table.SpaceId)
+        let hasOwnPlace = table.Spread is not null && (table.Replicaset is not null || table.Tier != homeTier)
+        select new RestoreLine(RestoreLine.Table, table.AwaitedBackup!, table.SpaceId, hasOwnPlace ? 1 : 0)
         {
             Name = isRenamed ? Identifiers.Qualify(table.Schema, table.Name) : null,
         };
