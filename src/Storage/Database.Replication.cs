@@ -62,6 +62,9 @@ public sealed partial class Database
     /// <param name="wait">Null where every commit waits for them.</param>
     public void SetReplicaWait(Func<CancellationToken, Task>? wait) => pipeline.ReplicaWait = wait;
 
+    /// <summary>True when <see cref="WaitReplicatedAsync"/> is known to have nothing to wait for.</summary>
+    public bool IsReplicated(long number) => pipeline.ReplicaWait is null && MayAnswer(number);
+
     /// <summary>As <see cref="WaitDurableAsync"/>, for a commit that another replicaset relies on. No failover may lose it.</summary>
     public async ValueTask WaitReplicatedAsync(long number, CancellationToken cancel)
     {

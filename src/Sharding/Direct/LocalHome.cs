@@ -13,11 +13,11 @@ internal sealed class LocalHome(Coordinator home) : IHomeLink
         try
         {
             (SequenceRange range, long number) = home.Database.NextSequenceRange(count, left);
-            if (!home.Database.MayAnswer(number))
+            if (!home.Database.IsReplicated(number))
             {
                 // No cancel reaches a statement that waits for its value.
                 using TimeLimit limit = home.Time.Limit(Lease.FailoverTime, CancellationToken.None);
-                await home.Database.WaitDurableAsync(number, limit.Token).ConfigureAwait(false);
+                await home.Database.WaitReplicatedAsync(number, limit.Token).ConfigureAwait(false);
 
                 // The waiters may commit, so they must not continue on the thread that writes the log.
                 await PoolThread.Anew;

@@ -47,7 +47,7 @@ public static class SequenceWire
 
         var frames = new BranchFrames(stream);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
-        Func<Task> answer = () => database.WaitDurableAsync(Draw(database, frames), ending.Token).AsTask();
+        Func<Task> answer = () => database.WaitReplicatedAsync(Draw(database, frames), ending.Token).AsTask();
         try
         {
             // An answer may be sent on the log's thread.

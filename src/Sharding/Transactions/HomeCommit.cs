@@ -33,7 +33,9 @@ internal sealed class HomeCommit(Coordinator coordinator, Transaction home, Tran
             return changesMap ? await CommitMapAsync().ConfigureAwait(false) : home.Commit();
         }
 
-        await (written.Length == 1 && !home.HasWrites
+        // A commit that arrives late would outlast the row locks at the home. Direct statements pass the fence against it, but wait for
+        // a prepared part. There are none of these while a member runs 0.2.0.
+        await (written.Length == 1 && !home.HasWrites && !(home.HasRowLocks && coordinator.KnowsParts)
             ? CommitOneAsync(written[0])
             : new BranchCommit(coordinator, home, written) { ChangesMap = changesMap, Tables = [.. places.UsedTables.Values] }.RunAsync())
             .ConfigureAwait(false);
@@ -65,7 +67,7 @@ internal sealed class HomeCommit(Coordinator coordinator, Transaction home, Tran
     /// <summary>One owner has all the writes, so its commit is the transaction's.</summary>
     private async Task CommitOneAsync(Place place)
     {
-        await ReadWait.Retriable(coordinator.Database.WaitDurableAsync(home.RestsOnLsn, CancellationToken.None)).ConfigureAwait(false);
+        await ReadWait.Retriable(coordinator.Database.WaitReplicatedAsync(home.RestsOnLsn, default)).ConfigureAwait(false);
         Task durable;
         using (UpgradeGate.Passage? passage = await coordinator.Gate.EnterAsync([place]).ConfigureAwait(false))
         {

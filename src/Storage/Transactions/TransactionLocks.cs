@@ -15,6 +15,9 @@ public sealed unsafe partial class Transaction
     /// <summary>Order in which transactions began to hold locks.</summary>
     internal long HolderSequence { get; set; }
 
+    /// <summary>True when it holds the lock of a row or of a unique key.</summary>
+    public bool HasRowLocks => heldRows is { Count: > 0 };
+
     internal HeldRows HeldRows => heldRows ??= new HeldRows();
 
     internal List<(SpaceState Space, int Modes)> HeldTables => heldTables ??= [];

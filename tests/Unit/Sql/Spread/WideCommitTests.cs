@@ -53,4 +53,44 @@ public sealed class WideCommitTests
         await commit;
         Assert.Equal("(100)", await twins.Spread.RunAsync(Sum));
     }
+
+    /// <summary>The home would otherwise give the values again after a failover, while the owner keeps the rows that have them.</summary>
+    [Fact]
+    public async Task An_owner_commits_alone_only_when_the_replicas_of_the_home_have_the_drawn_values()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync("create schema s; alter schema s set replicaset owner1");
+        await twins.Spread.RunAsync("create table s.e (id serial primary key)");
+        TaskCompletionSource asked = new(), replicated = new();
+        twins.Places.Bench.Database.SetReplicaWait(_ =>
+        {
+            asked.TrySetResult();
+            return replicated.Task;
+        });
+
+        Task<string> commit = Task.Run(() => twins.Spread.RunAsync("insert into s.e default values"));
+
+        Assert.Same(asked.Task, await Task.WhenAny(asked.Task, commit));
+        replicated.SetResult();
+        await commit;
+    }
+
+    /// <summary>A commit that arrives late must not outlive the lock of its parent, and only a prepared part holds readers back.</summary>
+    [Fact]
+    public async Task A_child_at_an_owner_is_prepared_while_its_parent_is_locked_at_the_home()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync("create table parent (id int primary key); insert into parent values (1)");
+        await twins.Spread.RunAsync("create schema s; alter schema s set replicaset owner1");
+        await twins.Spread.RunAsync("create table s.child (id int primary key, parent int references parent)");
+        int[] prepared = new int[2];
+        foreach (int parent in (int[])[0, 1])
+        {
+            twins.Places.Calls.Clear();
+            await twins.Spread.RunAsync($"insert into s.child values ({parent}, nullif({parent}, 0))");
+            prepared[parent] = twins.Places.Calls.GetValueOrDefault("prepare");
+        }
+
+        Assert.Equal([0, 1], prepared);
+    }
 }
