@@ -217,9 +217,13 @@ internal sealed record SequenceDefinition(string Name, long Step, long Min, long
         return writer.ToArray();
     }
 
-    /// <summary>True if this definition repeats no values that the earlier one would not repeat.</summary>
-    public bool Continues(SequenceDefinition earlier) =>
-        Math.Sign(Step) == Math.Sign(earlier.Step) && (!Cycle || (earlier.Cycle && (Min, Max) == (earlier.Min, earlier.Max)));
+    /// <summary>True if the draw after a position repeats no value that the earlier definition would not repeat.</summary>
+    public bool Continues(SequenceDefinition earlier, long? position)
+    {
+        Int128 next = position is { } last ? (Int128)last + Step : Start;
+        bool wraps = Cycle && (Step > 0 ? next > Max : next < Min);
+        return Math.Sign(Step) == Math.Sign(earlier.Step) && (!wraps || (earlier.Cycle && (Min, Max) == (earlier.Min, earlier.Max)));
+    }
 
     /// <summary>True if a position is at a value or beyond it, in the sequence's direction.</summary>
     public bool HasReached(long? position, long value) => Step > 0 ? position >= value : position <= value;

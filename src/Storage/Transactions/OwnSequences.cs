@@ -6,7 +6,7 @@ namespace Picodata.Storage;
 /// Draws from the sequences whose definitions a transaction has written, and sets them.
 ///
 /// Other transactions go on drawing from an altered sequence. So this one shares their position, and only its definition differs. It has
-/// a position of its own if it has created or set the sequence, or if its definition may repeat values. That position replaces the
+/// a position of its own if it has created or set the sequence, or if its next value may be a repeated one. That position replaces the
 /// shared one at the commit.
 /// </summary>
 internal sealed class OwnSequences(Transaction transaction, Journal journal)
@@ -34,7 +34,8 @@ internal sealed class OwnSequences(Transaction transaction, Journal journal)
 
         lock (Engine.Gate)
         {
-            if (!HasOwnPosition(id) && Engine.Sequences.DefinitionOf(id) is { } committed && sequence.Continues(committed))
+            if (!HasOwnPosition(id) && Engine.Sequences.DefinitionOf(id) is { } committed
+                && sequence.Continues(committed, Engine.Sequences.LastOf(id)))
             {
                 SequenceRange shared = Engine.Sequences.Next(id, 1, sequence);
                 transaction.NoteReadOfSequences();

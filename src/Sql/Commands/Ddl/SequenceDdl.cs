@@ -228,6 +228,7 @@ internal static partial class SequenceDdl
         Minimum = sequence.Minimum,
         Maximum = sequence.Maximum,
         Start = sequence.Start,
+        Cache = sequence.Cache,
         IsCycle = sequence.IsCycle,
         IsOwnerUnknown = sequence.IsOwnerUnknown && owner == sequence.Owner,
     };

@@ -9,10 +9,24 @@ public sealed class AlteredSequenceTests
     private const string Next = "select nextval('s')";
 
     [Theory]
+    [InlineData("alter sequence s rename to r")]
+    [InlineData("create role other; alter sequence s owner to other")]
+    public async Task A_new_name_or_owner_keeps_the_cache(string change)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync($"create sequence s cache 100; {change}");
+
+        Assert.Equal("(100)", await client.RunAsync("select seqcache from pg_sequence"));
+    }
+
+    [Theory]
     [InlineData("alter sequence s maxvalue 100000", "commit")]
     [InlineData("alter sequence s maxvalue 100000", "rollback")]
     [InlineData("alter sequence s increment 50", "commit")]
     [InlineData("alter sequence s increment 50", "rollback")]
+    [InlineData("alter sequence s cycle", "commit")]
+    [InlineData("alter sequence s cycle", "rollback")]
     [InlineData("alter sequence s cache 10", "commit")]
     [InlineData("alter sequence s owned by t.id", "commit")]
     [InlineData("alter sequence s rename to r; alter sequence r rename to s", "commit")]
