@@ -29,15 +29,7 @@ internal sealed class ClientStatements(SessionCore core, SessionPlans plans, Pre
             basis = (catalog, cache);
         }
 
-        // A DO block is planned when it first runs, and would keep that moment's value of a literal such as 'now'.
-        if (kept.TryGetValue(new Key(text), out PreparedStatement? statement)
-            && statement.Block?.Statements.Exists(step => step.Plan is { IsOfMoment: true }) == true)
-        {
-            Clear();
-            return null;
-        }
-
-        return statement;
+        return kept.GetValueOrDefault(new Key(text));
     }
 
     /// <summary>

@@ -1,10 +1,11 @@
-using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 using Picodata.Sql.Types;
+using System.Text.RegularExpressions;
 
 namespace Picodata.Sql;
 
@@ -76,6 +77,11 @@ internal sealed partial class TransactionalBlocks(
         StackGuard.Check();
         foreach (BlockStep step in steps)
         {
+            if (!evaluation.FindFeature<RoutineCalls>()!.MayUseAgain(step.Planned.Plan))
+            {
+                step.Planned.Plan = null;
+            }
+
             UtilityResult result = step.Error is null
                 ? await runner.CollectAsync(step.Planned, values).ConfigureAwait(false)
                 : throw step.Error;

@@ -82,6 +82,30 @@ public sealed class DirectCallTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_prepared_block_does_not_get_the_time_zone_of_another_clients_block()
+    {
+        string t = await cluster.TableAsync(", at timestamptz");
+        string sql = $"DO $$ BEGIN UPDATE {t} SET at = '1970-01-02' WHERE id = {Key}; END $$";
+        await cluster.Processes.UntilAsync("a client has run it directly after another", async () =>
+        {
+            await using NpgsqlConnection first = await cluster.Processes["i2"].OpenAsync();
+            await using NpgsqlConnection second = await cluster.Processes["i2"].OpenAsync();
+            await using var prepared = new NpgsqlCommand(sql, first);
+            await prepared.PrepareAsync();
+            await using var batch = new NpgsqlBatch(first) { BatchCommands = { new("SET LOCAL TimeZone = 'Asia/Tokyo'"), new(sql) } };
+            await batch.PrepareAsync();
+            await batch.ExecuteNonQueryAsync();
+
+            await using var block = new NpgsqlCommand(sql, second);
+            await block.PrepareAsync();
+            await block.ExecuteNonQueryAsync();
+            bool wasDirect = await cluster.AtHomeAsync(WasDirect(second)) is true;
+            Assert.Equal(86400, await RunAsync(second, $"SELECT extract(epoch FROM max(at))::int FROM {t}"));
+            return wasDirect;
+        });
+    }
+
+    [Fact]
     public async Task A_prepared_block_does_not_get_the_time_of_another_clients_block()
     {
         string t = await cluster.TableAsync(", at timestamptz"), sql = $"DO $$ BEGIN UPDATE {t} SET at = 'now' WHERE id = {Key}; END $$";
