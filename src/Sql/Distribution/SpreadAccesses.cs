@@ -198,6 +198,18 @@ internal sealed class SpreadAccesses
         {
             Collect(child, uses);
         }
+
+        // A subquery counts as a read of all buckets. It has to be counted: the planner may make several nodes of another access.
+        int first = uses.Count;
+        foreach (PlanNode subquery in NodeExpressions.SubqueriesOf(node))
+        {
+            Collect(subquery, uses);
+        }
+
+        for (int i = first; i < uses.Count; i++)
+        {
+            uses[i] = new Use(uses[i].Table, true, null);
+        }
     }
 
     /// <summary>What a scan says of the distribution key, by its index range or its filter; null when it does not fix all of it by values that are known before the run.</summary>

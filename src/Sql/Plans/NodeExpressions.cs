@@ -36,6 +36,22 @@ internal static class NodeExpressions
         _ => null,
     };
 
+    /// <summary>The plans of the subqueries in these expressions.</summary>
+    public static List<PlanNode> SubqueriesOf(PlanNode node)
+    {
+        var plans = new List<PlanNode>();
+        foreach (BoundExpression expression in (Of(node) ?? []).OfType<BoundExpression>())
+        {
+            ExpressionRewriter.Visit(expression, part =>
+            {
+                plans.AddRange(part is SubPlanExpression inner ? [inner.Plan] : []);
+                return true;
+            });
+        }
+
+        return plans;
+    }
+
     private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundSortKey> keys) => keys.Select(key => key.Expression);

@@ -126,6 +126,18 @@ public sealed class FragmentGuardTests
         Assert.Equal("(5)", await twins.RunAsync("select currval('s')"));
     }
 
+    /// <summary>The planner makes two scans by key of the one EXISTS. They used to stand for the scan of the subquery too.</summary>
+    [Fact]
+    public async Task A_subquery_reads_all_places_although_another_use_of_its_table_has_a_key()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        Assert.Equal("(1200)", await twins.RunAsync("""
+            select (select count(*) from t)
+            from (select id, exists (select 1 from t where t.k = 1 and t.id = g.id) ok from g) s where ok and ok
+            """));
+    }
+
     [Fact]
     public async Task Outputs_beyond_the_limit_are_not_computed()
     {
