@@ -40,16 +40,25 @@ internal static class NodeExpressions
     public static List<PlanNode> SubqueriesOf(PlanNode node)
     {
         var plans = new List<PlanNode>();
-        foreach (BoundExpression expression in (Of(node) ?? []).OfType<BoundExpression>())
-        {
-            ExpressionRewriter.Visit(expression, part =>
-            {
-                plans.AddRange(part is SubPlanExpression inner ? [inner.Plan] : []);
-                return true;
-            });
-        }
-
+        Add(node is FragmentNode fragment ? fragment.Parameters.Select(parameter => parameter.Value) : Of(node) ?? []);
         return plans;
+
+        void Add(IEnumerable<BoundExpression?> expressions)
+        {
+            foreach (BoundExpression expression in expressions.OfType<BoundExpression>())
+            {
+                ExpressionRewriter.Visit(expression, part =>
+                {
+                    if (part is SubPlanExpression inner)
+                    {
+                        plans.Add(inner.Plan);
+                        Add([.. inner.Left, inner.Condition, .. inner.Bindings.Select(binding => binding.Value)]);
+                    }
+
+                    return true;
+                });
+            }
+        }
     }
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);

@@ -127,13 +127,15 @@ public sealed class FragmentGuardTests
     }
 
     /// <summary>The planner makes two scans by key of the one EXISTS. They used to stand for the scan of the subquery too.</summary>
-    [Fact]
-    public async Task A_subquery_reads_all_places_although_another_use_of_its_table_has_a_key()
+    [Theory]
+    [InlineData("(select count(*) from t)", "(1200)")]
+    [InlineData("(select count(*) from t) in (select 1200)", "(t)")]
+    public async Task A_subquery_reads_all_places_although_another_use_of_its_table_has_a_key(string output, string expected)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
 
-        Assert.Equal("(1200)", await twins.RunAsync("""
-            select (select count(*) from t)
+        Assert.Equal(expected, await twins.RunAsync($"""
+            select {output}
             from (select id, exists (select 1 from t where t.k = 1 and t.id = g.id) ok from g) s where ok and ok
             """));
     }
