@@ -105,6 +105,9 @@ public sealed partial class Coordinator
         : environment.Tiers.ClaimAsync(table.Tier, cancel);
 
     /// <inheritdoc/>
+    public bool IsOnline(string replicaset) => environment.Placements.IsOnline(replicaset);
+
+    /// <inheritdoc/>
     public void CheckPlace(string replicaset)
     {
         if (environment.Placements.WhyNotAt(replicaset) is { } obstacle)

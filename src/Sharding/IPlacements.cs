@@ -8,6 +8,9 @@ public interface IPlacements
     /// <summary>Why a replicaset cannot take placed tables; null when it can.</summary>
     DbException? WhyNotAt(string replicaset);
 
+    /// <summary>False when the replicaset's primary is known to be away.</summary>
+    bool IsOnline(string replicaset) => true;
+
     /// <summary>False when <see cref="ClaimAtAsync"/> must be called before the replicaset gets rows of a placed table.</summary>
     bool IsClaimedAt(string replicaset);
 

@@ -54,7 +54,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         Dictionary<uint, TableRows> tables = await FindWaitingAsync(cluster, loader, rows.Manifest, cancel);
         string names = string.Join(", ", tables.Values.Select(table => table.Wanted.Name));
         await cluster.LogAsync($"rows of backup {backup} are being loaded: {names}", cancel);
-        await UntilSettledAsync(cluster, tables.Values.Any(table => table.HasOwnPlace), cancel);
+        await UntilSettledAsync(cluster, tables.Values, cancel);
         await CopyAsync(rows, loader, tables, cancel);
         foreach (TableRows table in tables.Values)
         {
@@ -97,28 +97,28 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     /// <summary>
     /// Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.
     /// </summary>
-    /// <param name="hasOwnPlaces">Some table is placed, or in another tier than the home's.</param>
-    private async Task UntilSettledAsync(PgClient cluster, bool hasOwnPlaces, CancellationToken cancel)
+    private async Task UntilSettledAsync(PgClient cluster, IReadOnlyCollection<TableRows> tables, CancellationToken cancel)
     {
         const string replicasets = "SELECT count(*) FROM _pico_replicaset WHERE state = 'ready'",
             rebalancing = "SELECT count(*) FROM _pico_db_config WHERE key = 'rebalancer_enabled' AND value::TEXT = 'true'",
-            moving = """
-                SELECT (SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active')
-                    + (SELECT count(*) FROM _pico_placement JOIN _pico_replicaset ON name = replicaset
-                        WHERE state = 'ready' AND pending_tables > 0)
+            moving = "SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active'",
+            placing = """
+                SELECT count(*) FROM _pico_placement JOIN _pico_replicaset r ON r.name = replicaset JOIN _pico_tier t ON t.name = r.tier
+                WHERE r.state = 'ready' AND t.bucket_count > 0 AND pending_tables > 0
                 """;
         if (await cluster.ScalarAsync(replicasets, cancel) is "0" or "1")
         {
             return;
         }
 
-        if (!hasOwnPlaces && await cluster.ScalarAsync(rebalancing, cancel) == "0")
+        bool rebalances = await cluster.ScalarAsync(rebalancing, cancel) != "0";
+        if (!rebalances && tables.Sum(table => table.HasOwnPlace ? table.Wanted.Rows : -table.Wanted.Rows) < 0)
         {
-            throw new ConfigException("rebalancer_enabled is off: all rows would go to one replicaset. "
+            throw new ConfigException("rebalancer_enabled is off: most rows would go to one replicaset. "
                 + "Run ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
         }
 
-        while (await cluster.ScalarAsync(moving, cancel) != "0")
+        while ((rebalances && await cluster.ScalarAsync(moving, cancel) != "0") || await cluster.ScalarAsync(placing, cancel) != "0")
         {
             progress("waiting until the replicasets have their buckets", 0, 100);
             await Task.Delay(LookInterval, cancel);

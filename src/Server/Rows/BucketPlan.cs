@@ -64,6 +64,10 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     public DbException? WhyNotAt(string replicaset) => PlacementRules.WhyNot(ClusterModel.From(catalog.Image), replicaset);
 
     /// <inheritdoc/>
+    public bool IsOnline(string replicaset) =>
+        ClusterModel.From(catalog.Image) is var model && model.ReignOf(replicaset) is { } reign && model.Instances[reign.Primary].IsOnline;
+
+    /// <inheritdoc/>
     public bool IsClaimedAt(string replicaset) => IsClaimedAt(ClusterModel.From(catalog.Image), replicaset);
 
     /// <inheritdoc/>

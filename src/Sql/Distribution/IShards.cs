@@ -34,6 +34,9 @@ public interface IShards : ISpreadAccess, ISpreadSizes
     /// <summary>Throws unless tables can be placed at the replicaset.</summary>
     void CheckPlace(string replicaset);
 
+    /// <summary>False when a replicaset's primary is known to be away.</summary>
+    bool IsOnline(string replicaset) => true;
+
     /// <summary>
     /// Call this before a commit of definitions, rights or parameters. No statement begins at another replicaset until the result is
     /// disposed of and the commit has arrived there. A silent replicaset is waited for until its lease has run out.

@@ -30,8 +30,10 @@ internal static class StagedTables
         context.Reload();
         foreach (TableDef table in staged.Values.Select(space => context.Catalog.FindTableBySpace(space)!))
         {
-            if (getsRows && table.Spread is { } spread && (table.Replicaset is not null || table.Tier != context.HomeTier)
-                && context.Shards?.TryPlace(context.Transaction, spread) == false)
+            // The loss of that replicaset may be the reason for the restore. Its rows then wait at the home.
+            if (getsRows && table.Spread is { } spread && context.Shards is { } shards
+                && (table.Replicaset is { } replicaset ? shards.IsOnline(replicaset) : table.Tier != context.HomeTier)
+                && !shards.TryPlace(context.Transaction, spread))
             {
                 throw new UnclaimedPlaceException(spread);
             }

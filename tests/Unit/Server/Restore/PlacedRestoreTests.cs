@@ -49,6 +49,19 @@ public sealed class PlacedRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task They_wait_at_the_home_while_their_replicaset_is_away()
+    {
+        await bench.RunAsync("alter schema s set replicaset owner1");
+        bench.Backup();
+        places.Offline.Add("owner1");
+
+        await bench.RestoreAsync(ObjectBench.Schema("s", "copy"));
+
+        Assert.Equal("100|100|100|100|1", await bench.RunAsync(Counts));
+        Assert.Equal(401, RowsOfCopy(places.Bench.Database));
+    }
+
+    [Fact]
     public async Task A_table_that_needs_its_rows_together_comes_home_if_the_placement_has_ended_meanwhile()
     {
         bench.Backup();

@@ -46,6 +46,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     /// <summary>The databases of the other replicasets, by their names.</summary>
     public IReadOnlyDictionary<string, Database> Owners => owners;
 
+    /// <summary>The owners that the catalog would show as away.</summary>
+    public HashSet<string> Offline { get; } = [];
+
     public IReadOnlyDictionary<string, ModelledDisk> OwnerDisks { get; private init; } = null!;
 
     /// <summary>The engines of the other replicasets. Each begins with its first copy of the global rows.</summary>
@@ -250,6 +253,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
             Random = new Random(1),
             AreMembersCurrent = () => AreMembersCurrent,
             KnowsParts = () => IsUpgraded,
+            Placements = new SomeOffline(Offline),
             Tiers = this,
         });
     }
@@ -294,5 +298,16 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
         {
             copying.Release();
         }
+    }
+
+    private sealed class SomeOffline(HashSet<string> offline) : IPlacements
+    {
+        public DbException? WhyNotAt(string replicaset) => null;
+
+        public bool IsOnline(string replicaset) => !offline.Contains(replicaset);
+
+        public bool IsClaimedAt(string replicaset) => true;
+
+        public ValueTask ClaimAtAsync(string replicaset, CancellationToken cancel) => default;
     }
 }
