@@ -394,7 +394,7 @@ internal sealed class CreateTable
         foreach ((string? constraintName, IReadOnlyList<IndexPart> parts, KeyClauses? clauses) in uniques)
         {
             string unique = context.FreeName(constraintName ?? $"{IndexDdl.NameOf(name, columns, parts, clauses)}_key", taken, name);
-            IndexOptions options = IndexDdl.OptionsOf(context, columns, clauses, canDefer: tier is null || tier.Name == context.HomeTier);
+            IndexOptions options = IndexDdl.OptionsOf(context, columns, clauses, canDefer: tier is null || tier.Name == context.HomeTier || IsPlaced);
             constraints.Add(next);
             indexes = indexes.Add(next, options);
             context.PutIndex(
@@ -422,13 +422,16 @@ internal sealed class CreateTable
         }
     }
 
+    /// <summary>A placement overrides the tier.</summary>
+    private bool IsPlaced => context.Catalog.Namespaces.ReplicasetOf(context.Schema) is not null;
+
     /// <summary>
     /// Sends the rows of a table that is placed, or in another tier, there from the beginning.
     /// This comes last, because the other steps expect the table at the home.
     /// </summary>
     private void Place(uint id)
     {
-        if (tier is null || (tier.Name == context.HomeTier && context.Catalog.Namespaces.ReplicasetOf(context.Schema) is null))
+        if (tier is null || (tier.Name == context.HomeTier && !IsPlaced))
         {
             return;
         }
@@ -449,7 +452,7 @@ internal sealed class CreateTable
             return;
         }
 
-        if (statement.Distribution?.Tier is not null)
+        if (statement.Distribution?.Tier is not null && !IsPlaced)
         {
             throw DdlContext.CannotBeIn(table, distribution.Columns);
         }

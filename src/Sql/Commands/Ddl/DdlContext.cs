@@ -103,7 +103,20 @@ internal sealed partial class DdlContext
 
         if (IsSpread(table))
         {
-            throw new RowsElsewhereException(table.Spread!, dropsRows);
+            throw new RowsElsewhereException([table.Spread!], dropsRows);
+        }
+    }
+
+    /// <summary>
+    /// As <see cref="NeedRows"/>, for a statement that removes all rows and does not use the table afterwards. It goes on, so that it
+    /// is repeated once for all its tables.
+    /// </summary>
+    public void DropRows(TableDef table)
+    {
+        Locks.Emptied.Add(table.SpaceId);
+        if (IsSpread(table))
+        {
+            Locks.EmptiedElsewhere.Add(table.Spread!);
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class DdlRunner(
 
         HasRun = true;
         int doubts = 0;
-        SpreadTable[] forgotten = [];
+        List<SpreadTable> forgotten = [];
         using IAttempts attempts = runner.OpenAttempts();
         while (true)
         {
@@ -77,8 +77,11 @@ internal sealed class DdlRunner(
             transaction.ForgetCatalog();
             if (elsewhere is not null)
             {
-                (wait, bool hasDropped) = await spread.BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
-                forgotten = hasDropped ? [.. forgotten, elsewhere.Table] : forgotten;
+                for (int i = 0; i < elsewhere.Tables.Count && wait.IsCompleted; i++)
+                {
+                    (wait, bool hasDropped) = await spread.BringHomeAsync(elsewhere.Tables[i], elsewhere.DropsRows).ConfigureAwait(false);
+                    forgotten.AddRange(hasDropped ? [elsewhere.Tables[i]] : []);
+                }
             }
             else if (unclaimed is not null)
             {
@@ -108,7 +111,7 @@ internal sealed class DdlRunner(
     /// Returns the tag. An earlier attempt may have deleted the maps of these tables without fetching their rows, so this one has to
     /// remove these. Its names may have come to mean other tables meanwhile.
     /// </summary>
-    private static string RequireEmptied(SpreadTable[] forgotten, DdlContext context, string tag) =>
+    private static string RequireEmptied(List<SpreadTable> forgotten, DdlContext context, string tag) =>
         forgotten.FirstOrDefault(table => !context.Locks.Emptied.Contains(table.SpaceId)) is { } kept
             ? throw new DbException(
                 SqlStates.SerializationFailure, $"the statement no longer concerns table \"{kept.Name}\"",
@@ -132,6 +135,11 @@ internal sealed class DdlRunner(
             using (ownerRights.Withhold())
             {
                 tag = run(context);
+            }
+
+            if (context.Locks.EmptiedElsewhere is [_, ..] emptied)
+            {
+                throw new RowsElsewhereException(emptied, dropsRows: true);
             }
 
             context.LockChanges();

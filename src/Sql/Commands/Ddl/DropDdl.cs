@@ -122,7 +122,7 @@ internal static class DropDdl
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         KeyDependents.DropOfTable(context, table, isCascade);
         DropDependents(context, table, isCascade, table.Word);
-        context.NeedRows(table, dropsRows: true);
+        context.DropRows(table);
         context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
         foreach (SequenceDef sequence in OwnedBy(context, table))
         {
@@ -265,7 +265,7 @@ internal static class DropDdl
                 throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: only its owner may truncate it");
             }
 
-            context.NeedRows(table, dropsRows: true);
+            context.DropRows(table);
             context.Writer.Truncate(table.SpaceId);
             if (context.Transaction.KeepsView)
             {

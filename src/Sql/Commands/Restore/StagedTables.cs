@@ -49,9 +49,11 @@ internal static class StagedTables
     /// <param name="away">The staged definitions of the tables that had a bucket map.</param>
     public static void RequireFinalPlaces(DdlContext context, IEnumerable<TableDef> away)
     {
-        if (away.FirstOrDefault(staged => context.Catalog.FindTableBySpace(staged.SpaceId)!.Spread is null) is { } misplaced)
+        SpreadTable[] misplaced =
+            [.. away.Where(staged => context.Catalog.FindTableBySpace(staged.SpaceId)!.Spread is null).Select(staged => staged.Spread!)];
+        if (misplaced.Length > 0)
         {
-            throw new RowsElsewhereException(misplaced.Spread!, false);
+            throw new RowsElsewhereException(misplaced, dropsRows: false);
         }
     }
 

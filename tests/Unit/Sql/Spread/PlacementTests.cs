@@ -77,6 +77,45 @@ public sealed class PlacementTests : IAsyncLifetime
         Assert.Equal("0 0 1", await RowsAsync("t"));
     }
 
+    /// <summary>Each statement is repeated once, after the maps of all its tables are deleted.</summary>
+    [Fact]
+    public async Task A_placed_schema_with_many_tables_is_truncated_and_dropped()
+    {
+        await using SpreadPlaces many = await SpreadPlaces.OpenAsync(2);
+        many.CopiesByLog = true;
+        await using var client = new SqlClient(many.Bench.Session());
+        string[] tables = [.. Enumerable.Range(1, 200).Select(number => $"s.t{number}")];
+        await client.RunAsync("create schema s; alter schema s set replicaset owner1");
+        await client.RunAsync(string.Join(';', tables.Select(table => $"create table {table} (id int primary key)")));
+        await client.RunAsync("insert into s.t1 values (1); insert into s.t200 values (1)");
+
+        await client.RunAsync($"begin; truncate {string.Join(", ", tables)}");
+        Assert.Equal("(0)", await client.RunAsync("select count(*) from s.t200"));
+        await client.RunAsync("rollback");
+        Assert.Equal("(1)", await client.RunAsync("select count(*) from s.t200"));
+        await client.RunAsync("drop schema s cascade");
+
+        await many.CopyGlobalAsync("owner1");
+        Assert.DoesNotContain(many.Owners["owner1"].Schema.Spaces, space => space.Name.StartsWith("s.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_placement_overrides_the_tier_for_a_deferrable_key()
+    {
+        await using SpreadPlaces tiered = await SpreadPlaces.OpenAsync(2, settle: options => options with
+        {
+            Tiers = () => [new TableTier("default", 3000, true, true), new TableTier("hot", 3000, false, true)],
+        });
+        await using var client = new SqlClient(tiered.Bench.Session());
+        await client.RunAsync("create schema s; alter schema s set replicaset owner1");
+        await client.RunAsync("create table s.t (id int primary key, n int unique deferrable) distributed by (id) in tier hot");
+        await client.RunAsync("insert into s.t values (1, 1), (2, 2)");
+
+        await client.RunAsync("update s.t set n = 3 - n");
+
+        Assert.Equal("(2)", await client.RunAsync("select n from s.t where id = 1"));
+    }
+
     [Fact]
     public async Task A_table_of_a_tier_without_replicasets_can_be_written_once_it_is_placed_at_the_home()
     {

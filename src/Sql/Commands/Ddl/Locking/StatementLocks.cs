@@ -22,6 +22,9 @@ internal sealed class StatementLocks(Transaction transaction, CatalogState first
     /// <summary>The spaces of the tables whose rows this run removes.</summary>
     public HashSet<uint> Emptied { get; } = [];
 
+    /// <summary>Those of them that still have a bucket map. The statement has to be repeated without these.</summary>
+    public List<SpreadTable> EmptiedElsewhere { get; } = [];
+
     /// <summary>The oids of the objects that the statement has created, changed or dropped.</summary>
     /// <param name="last">The catalog with all writes of the statement.</param>
     public HashSet<uint> Changed(CatalogState last) => Written.Oids(first, last);
