@@ -354,6 +354,10 @@ public sealed class TableDef : Relation
     public bool IsInUniqueKey(int ordinal) => Holders.Any(holder => holder.Indexes.Any(index => index.IsUnique
         && index.Parts.Any(part => holder.Columns[part.Ordinal].Name == Columns[ordinal].Name)));
 
+    /// <summary>True when an update of the column may change a unique key. Partitions compute their key fields at each update.</summary>
+    public bool MayChangeKey(int ordinal) =>
+        IsInUniqueKey(ordinal) || (IsRouted && Holders.Any(holder => holder.ComputedIndexes.Any(index => index.IsUnique)));
+
     /// <summary>Null unless it is a materialized view.</summary>
     internal MaterializedView? Materialized { get; init; }
 

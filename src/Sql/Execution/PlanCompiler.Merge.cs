@@ -32,7 +32,7 @@ internal sealed partial class PlanCompiler
         };
         return new MergeClauseShape(clause.IsMatched, condition, clause.Action, context => begin?.Invoke(context))
         {
-            FreesKeys = clause.Action == MergeAction.Delete || Array.Exists(assignments, one => node.Table.IsInUniqueKey(one.Ordinal)),
+            FreesKeys = clause.Action == MergeAction.Delete || Array.Exists(assignments, one => node.Table.MayChangeKey(one.Ordinal)),
         };
     }
 }

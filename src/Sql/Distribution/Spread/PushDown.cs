@@ -240,9 +240,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         FilterNode or ProjectNode or AggregateNode or NestedLoopJoinNode => Probes.WithSubqueries(node, isOrdered),
         // A new key is checked at once, so "SET id = id - 1" needs the scan's order.
-        UpdateNode n => Placed(
-            Probes.WithSubqueries(n, !IsJoin(n.Source) && n.Assignments.Any(one => n.Table.IsInUniqueKey(one.Ordinal))),
-            n.Table, "each row's"),
+        UpdateNode n => Placed(Probes.WithSubqueries(n, SetsKey(n, n.Assignments)), n.Table, "each row's"),
         ProjectSetNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         SortNode n => n with { Input = Rewrite(n.Input, false) },
         TopNNode n => n with { Input = Rewrite(n.Input, false) },
@@ -256,6 +254,12 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         WindowNode n => n with { Input = Rewrite(n.Input, true) },
         _ => LargeInputs(node, isOrdered),
     };
+
+    private static bool SetsKey(WriteNode node, IEnumerable<BoundAssignment> assignments) =>
+        assignments.Any(one => node.Table.MayChangeKey(one.Ordinal));
+
+    private static IEnumerable<BoundAssignment> Updates(MergeNode node) =>
+        node.Clauses.Where(clause => clause.IsMatched).SelectMany(clause => clause.Assignments);
 
     private PlanNode LargeInputs(PlanNode node, bool isOrdered)
     {
@@ -274,7 +278,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             LockRowsNode n => n with { Input = Rewrite(n.Input, true) },
             InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
             DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-            MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
+            MergeNode n => Placed(n with { Source = Rewrite(n.Source, SetsKey(n, Updates(n))) }, n.Table, "each row's"),
             PointUpdateNode n => Placed(n, n.Table, ByKey),
             PointDeleteNode n => Placed(n, n.Table, ByKey),
             _ => node,

@@ -103,6 +103,7 @@ internal sealed class ChangeRun : ChangingRun
         for (int i = 0; i < found.Rows.Count && wait is null; i++)
         {
             Context.CheckCancelled();
+            Context.RequireUnchanged(shape.Target.SpaceId, found.Keys[i].Span); // by the trigger of an earlier row
             coming.Next = i + 1;
             key.Output.Clear();
             key.WriteRaw(found.Keys[i].Span);

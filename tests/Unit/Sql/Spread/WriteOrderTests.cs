@@ -69,4 +69,54 @@ public sealed class WriteOrderTests
 
         Assert.Equal("", await twins.RunAsync("update r set id = id - 1 where v % 2 = 1"));
     }
+
+    [Theory]
+    [InlineData("update orders set id = id - 1")]
+    [InlineData("update lines set n = n - 1 from orders where id = o")]
+    [InlineData("update lines set o = o - 1 from generate_series(1, 300) s where s = o")]
+    public async Task Keys_are_shifted_through_a_join_as_on_one_replicaset(string sql)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create table orders (id int primary key); insert into orders select generate_series(0, 300);
+            create table lines (o int references orders on update cascade, n int, primary key (o, n)) distributed by (o);
+            insert into lines select o, n from generate_series(1, 300) o, generate_series(1, 5) n
+            """);
+        await twins.SpreadAsync();
+        await twins.RunAsync("analyze");
+
+        Assert.Equal("", await twins.RunAsync(sql));
+    }
+
+    [Fact]
+    public async Task A_row_that_the_trigger_of_an_earlier_one_has_changed_is_an_error()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create function soft() returns trigger language plpgsql as 'begin update t set a = -1 where k = old.k; return null; end';
+            create trigger soft before delete on t for each row execute function soft()
+            """);
+
+        Assert.StartsWith("27000", await twins.RunAsync("delete from t where k = 5 and id < 200"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_merge_sends_its_new_rows_before_it_frees_a_partial_key_of_a_partition()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create table r (k int, id int, active bool, primary key (k, id)) partition by range (id) distributed by (k);
+            create table r0 partition of r default; create unique index on r0 (k) where active;
+            insert into r select generate_series(1, 9), 1, true
+            """);
+        await twins.SpreadAsync();
+
+        foreach (int k in Enumerable.Range(1, 9))
+        {
+            Assert.StartsWith("23505", await twins.RunAsync($"""
+                merge into r using (values ({k}, 2, true), ({k}, 1, false)) s (k, id, a) on r.k = s.k and r.id = s.id
+                when matched then update set active = s.a when not matched then insert values (s.k, s.id, s.a)
+                """), StringComparison.Ordinal);
+        }
+    }
 }
