@@ -470,6 +470,12 @@ internal sealed class SessionTransaction(
             engine.CatalogChanged();
         }
 
+        if (hasDdl && engine.Named.LackLocks)
+        {
+            // Loading the catalog takes these locks. Other replicasets must hear of them before the announcement ends.
+            _ = engine.State;
+        }
+
         if (hasChangedParameters)
         {
             engine.Parameters.Apply();

@@ -12,6 +12,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
     private readonly List<TestClaim> claims = [];
     private Database database = null!;
+    private bool isSpread = true;
 
     public async ValueTask InitializeAsync()
     {
@@ -25,10 +26,26 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
     public ValueTask DisposeAsync() => database.DisposeAsync();
 
-    ITableClaim ITableClaimer.Claim(uint spaceId, TableLockMode mode)
+    ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode)
     {
-        claims.Add(new TestClaim());
-        return claims[^1];
+        claims.AddRange(isSpread ? [new TestClaim()] : []);
+        return isSpread ? claims[^1] : null;
+    }
+
+    [Fact]
+    public async Task A_lock_that_has_waited_while_its_table_was_spread_needs_a_claim_too()
+    {
+        isSpread = false;
+        using Transaction mover = Begin(), locker = Begin();
+        Assert.Null(mover.LockTable(Table, TableLockMode.Exclusive).Wait);
+        Task wait = locker.LockTable(Table, TableLockMode.Exclusive).Wait!;
+
+        isSpread = true;
+        mover.Rollback();
+
+        Assert.False(wait.IsCompleted);
+        Assert.Single(claims).Confirm();
+        await wait.WaitAsync(Patience);
     }
 
     [Theory]

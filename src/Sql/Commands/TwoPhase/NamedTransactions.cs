@@ -68,6 +68,18 @@ internal sealed class NamedTransactions(Database database, AdvisoryLocks advisor
         }
     }
 
+    /// <summary>True while one of them lacks its locks on a table that waits for rows.</summary>
+    public bool LackLocks
+    {
+        get
+        {
+            lock (gate)
+            {
+                return byName.Values.Any(named => named.Awaited.Count > 0);
+            }
+        }
+    }
+
     /// <summary>Locks the tables that have got their rows from a restore, before any statement is planned by this catalog.</summary>
     public void Follow(CatalogState state)
     {

@@ -44,7 +44,7 @@ internal sealed class LockCommand(
         }
 
         RelationAccess[] accesses = [.. RelationsToLock(name)];
-        transaction.Ensure().UnlockTablesSince(mark, [.. accesses.Select(access => access.Relation).OfType<TableDef>().Select(SpaceOf)]);
+        transaction.Ensure().UnlockTablesSince(mark, [.. accesses.SelectMany(access => SpacesOf(access.Relation, mode))]);
         foreach (RelationAccess access in accesses)
         {
             AccessGate gate = rights.GateOf(access);
@@ -53,10 +53,12 @@ internal sealed class LockCommand(
                 gate.Require(mode == "access share" ? AccessCommand.LockForReading : AccessCommand.LockForWriting, access.Relation);
             }
 
-            if (access.Relation is TableDef table
-                && transaction.Ensure().LockTable(SpaceOf(table), NamedLocks.LockModeOf(mode)).Wait is { } wait)
+            foreach (uint space in SpacesOf(access.Relation, mode))
             {
-                return wait;
+                if (transaction.Ensure().LockTable(space, NamedLocks.LockModeOf(mode)).Wait is { } wait)
+                {
+                    return wait;
+                }
             }
 
             if (!namedLocks.Contains(access.Relation.Oid, mode))
@@ -69,7 +71,9 @@ internal sealed class LockCommand(
         return null;
     }
 
-    private static uint SpaceOf(TableDef table) => (table.Partition?.Root.Table ?? table).SpaceId;
+    /// <summary>A partition is locked at its root. EXCLUSIVE also keeps row locks out, and these are taken where the rows are.</summary>
+    private static IEnumerable<uint> SpacesOf(Relation relation, string mode) => relation is not TableDef table ? []
+        : (mode == "exclusive" ? table.Holders : []).Prepend(table.Partition?.Root.Table ?? table).Select(one => one.SpaceId).Distinct();
 
     /// <summary>A table, or a view with all that it reads.</summary>
     private IEnumerable<RelationAccess> RelationsToLock(ObjectName name)

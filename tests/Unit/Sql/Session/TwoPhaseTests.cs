@@ -105,6 +105,7 @@ public sealed class TwoPhaseTests
         await using SqlBench bench = await AfterPowerLossAsync(first);
         Assert.Contains("is waiting for its rows", (await Assert.ThrowsAsync<DbException>(() => RunAsync(bench, "commit prepared 'x'"))).Message, StringComparison.Ordinal);
         await RunAsync(bench, "delete from t where id = 1; insert into t values (1, 1, 'a'); alter table t rename to whole; comment on table whole is null");
+        Assert.False(bench.Engine.Named.LackLocks);
         Assert.Equal("(2) (3) (4)", await RunAsync(bench, "select id from whole order by id for update skip locked"));
         await RunAsync(bench, "commit prepared 'x'");
         Assert.Equal("(10)", await RunAsync(bench, "select v from whole where id = 1"));

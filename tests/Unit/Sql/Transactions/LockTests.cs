@@ -25,6 +25,22 @@ public sealed class LockTests
     }
 
     [Theory]
+    [InlineData("r")]
+    [InlineData("r0")]
+    public async Task An_exclusive_lock_keeps_row_locks_out_of_partitions(string locked)
+    {
+        await using Sessions s = await OpenAsync(1);
+        await s.A.RunAsync(
+            "create table r (id int primary key) partition by range (id); create table r0 partition of r default; insert into r values (1)");
+        await s.A.RunAsync($"begin; lock table {locked} in exclusive mode");
+
+        Task<string> locking = await s.BlockAsync(s.B, "select id from r for update");
+        await s.A.RunAsync("commit");
+
+        Assert.Equal("(1)", await locking);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(3, false)]
