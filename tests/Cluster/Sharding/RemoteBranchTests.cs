@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -179,6 +180,7 @@ public sealed class RemoteBranchTests
         using var stop = new CancellationTokenSource();
 
         Task<BranchRows> rows = branch.RunAsync(new byte[] { 0x90 }, stop.Token).AsTask();
+        await Poll.UntilAsync(() => owner.LooksForFragments > 1, "the fragment waits");
         owner.Fragments = endless;
 
         await Task.WhenAny(endless.Begun.WaitAsync(TestContext.Current.CancellationToken), rows);

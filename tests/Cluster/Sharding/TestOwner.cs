@@ -39,6 +39,8 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     /// <summary>What computes rows here; null for nothing.</summary>
     public IFragments? Fragments { get; set; }
 
+    public int LooksForFragments { get; private set; }
+
     /// <summary>How long definitions take.</summary>
     public TimeSpan Lag { get; set; }
 
@@ -139,7 +141,12 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
             ?? new QuestionsToHome(arguments => AskHome(arguments)).For(name, () => IsUpgraded);
         service = new BranchService(Database, Cluster, WaitDefinitionsAsync, peers, Time, NullLogger.Instance)
         {
-            Fragments = () => Fragments, Parts = home?.Parts(Database) ?? new PartOptions(),
+            Fragments = () =>
+            {
+                LooksForFragments++;
+                return Fragments;
+            },
+            Parts = home?.Parts(Database) ?? new PartOptions(),
         };
         IDirectRows? direct = service.Direct;
         Direct = new OwnerSessions(Database, () => direct, home);
