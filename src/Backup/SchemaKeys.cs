@@ -34,9 +34,7 @@ internal static class SchemaKeys
         if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !KeyFamily.BucketMap.Matches(key))
             return null;
         reader.Skip();
-        string[] owners = new string[reader.ReadArrayHead()];
-        for (int i = 0; i < owners.Length; i++)
-            owners[i] = reader.ReadString();
+        string[] owners = reader.ReadTexts();
         return (uint.Parse(key[KeyFamily.BucketMap.Text.Length..], CultureInfo.InvariantCulture), owners);
     }
 

@@ -200,7 +200,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         bool locksKeys = purpose == LockPurpose.Delete && locks is not null && LockedRows.HasOtherUniqueKeys(transaction, spaceId);
         for (int row = 0; !primaryKeys.IsEmpty; row++)
         {
-            ReadOnlyMemory<byte> key = primaryKeys[..LengthOfFirst(primaryKeys.Span)];
+            ReadOnlyMemory<byte> key = primaryKeys[..RowPages.LengthOfFirst(primaryKeys.Span)];
             primaryKeys = primaryKeys[key.Length..];
             locks?.BeginRow(row);
             BranchAnswer answer = await AnswerAsync(() => Lock(spaceId, key.Span, asFound, mode)).ConfigureAwait(false);
@@ -233,7 +233,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         BranchAnswer answer = default;
         for (int number = 0; !rows.IsEmpty && answer.Outcome == WriteOutcome.Done; number++)
         {
-            ReadOnlyMemory<byte> row = rows[..LengthOfFirst(rows.Span)];
+            ReadOnlyMemory<byte> row = rows[..RowPages.LengthOfFirst(rows.Span)];
             rows = rows[row.Length..];
             locks?.BeginRow(number);
             Range key = .., tuple = ..;
@@ -265,7 +265,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         int end = 0;
         while (end < primaryKeys.Length && rows.Length < PageLength)
         {
-            ReadOnlyMemory<byte> key = primaryKeys.Slice(end, LengthOfFirst(primaryKeys.Span[end..]));
+            ReadOnlyMemory<byte> key = primaryKeys.Slice(end, RowPages.LengthOfFirst(primaryKeys.Span[end..]));
             end += key.Length;
             BranchAnswer found = await LockAsync(spaceId, key, asFound: false).ConfigureAwait(false);
             if (found.Outcome == WriteOutcome.Gone)
@@ -451,14 +451,6 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         long number = transaction.ReadLsn;
         return database.MayAnswer(number) ? default : ReadWait.Retriable(database.WaitDurableAsync(number, statement));
-    }
-
-    /// <summary>Length of the first of some values.</summary>
-    internal static int LengthOfFirst(ReadOnlySpan<byte> values)
-    {
-        var reader = new MsgPackReader(values);
-        reader.Skip();
-        return reader.Position;
     }
 
     private void EndScans()

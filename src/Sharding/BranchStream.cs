@@ -337,16 +337,8 @@ internal sealed class BranchStream(
         return call(reader.ReadUInt32(), reader.ReadUInt32(), body[reader.Position..]);
     }
 
-    private ValueTask<IReadOnlyList<AdoptedStage>> Adopt(MsgPackReader reader)
-    {
-        (Guid block, int statements, List<int> savepoints) = (new Guid(reader.ReadBinary()), (int)reader.ReadInt64(), []);
-        while (!reader.AtEnd)
-        {
-            savepoints.Add((int)reader.ReadInt64());
-        }
-
-        return Running.AdoptAsync(block, statements, savepoints);
-    }
+    private ValueTask<IReadOnlyList<AdoptedStage>> Adopt(MsgPackReader reader) => Running.AdoptAsync(
+        new Guid(reader.ReadBinary()), (int)reader.ReadInt64(), reader.ReadRest(static (ref from) => (int)from.ReadInt64()));
 
     private ValueTask Join(MsgPackReader reader) => Running.JoinAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
 

@@ -57,11 +57,10 @@ internal sealed class KeySearch(Transaction local, uint spaceId, uint indexId)
 
     private async Task<int> FindInShareAsync(Place? place, IReadOnlyList<ReadOnlyMemory<byte>> keys, int[] positions)
     {
-        var page = new MsgPackWriter();
-        Array.ForEach(positions, position => page.WriteRaw(keys[position].Span));
+        ReadOnlyMemory<byte> page = RowPages.Join(positions.Select(position => keys[position]));
         int missing = place is null
-            ? FindMissingHere(page.WrittenSpan)
-            : await place.AskAsync(branch => branch.FindMissingAsync(spaceId, indexId, page.WrittenMemory)).ConfigureAwait(false);
+            ? FindMissingHere(page.Span)
+            : await place.AskAsync(branch => branch.FindMissingAsync(spaceId, indexId, page)).ConfigureAwait(false);
         return missing < 0 ? -1 : positions[missing];
     }
 }

@@ -47,9 +47,7 @@ internal sealed class PlaceCursor : IndexCursor
                 return false;
         }
         start = end;
-        var row = new MsgPackReader(page.Span, start);
-        row.Skip();
-        end = row.Position;
+        end += RowPages.LengthOfFirst(page.Span[start..]);
         if (!IsHeld)
             meter?.CountRow(end - start);
         return true;
@@ -104,11 +102,8 @@ internal sealed class PlaceCursor : IndexCursor
         return Fetch(branch => branch.ContinueAsync(at, unwanted.Token));
     }
 
-    private Task<BranchRows> Fetch(Func<IBranch, ValueTask<BranchRows>> call) => place.AskAsync(async branch =>
-    {
-        BranchRows rows = await (meter is null ? call(branch) : meter.MeasureAsync(() => call(branch))).ConfigureAwait(false);
-        return rows with { Rows = rows.Rows.ToArray() };
-    });
+    private Task<BranchRows> Fetch(Func<IBranch, ValueTask<BranchRows>> call) =>
+        RowPages.AskAsync(place, meter is null ? call : branch => meter.MeasureAsync(() => call(branch)));
 }
 
 /// <summary>Rows of an index in several places, in its order.</summary>

@@ -72,9 +72,7 @@ internal sealed class ShardMap
         reader.ReadArrayHead();
         reader.Skip();
         var ownerOf = new ushort[reader.ReadUInt32()];
-        var owners = new string[reader.ReadArrayHead()];
-        for (int i = 0; i < owners.Length; i++)
-            owners[i] = reader.ReadString();
+        string[] owners = reader.ReadTexts();
         if (owners.Length == 0)
             return Unplaced(ownerOf.Length, home);
         int first = 0;

@@ -49,13 +49,7 @@ internal sealed class LeaseStream(
             case BranchCall.Ask:
                 return true;
             case BranchCall.Confirm:
-                (long last, HashSet<long> waiting) = (body.ReadInt64(), []);
-                while (!body.AtEnd)
-                {
-                    waiting.Add(body.ReadInt64());
-                }
-
-                book.Confirm(visit, last, waiting);
+                book.Confirm(visit, body.ReadInt64(), body.ReadRest(static (ref from) => from.ReadInt64()).ToHashSet());
                 isProven = true;
                 return false;
             case BranchCall.Return when isProven:

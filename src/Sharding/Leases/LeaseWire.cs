@@ -98,15 +98,8 @@ internal sealed record LeaseState(long? Granted, long Version, long Period, long
     public static LeaseState Read(ReadOnlySpan<byte> body)
     {
         var reader = new MsgPackReader(body);
-        var claims = new List<Claim>();
         long? granted = reader.TryReadNil() ? null : reader.ReadInt64();
-        var state = new LeaseState(granted, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), claims);
-        while (!reader.AtEnd)
-        {
-            claims.Add(Claim.Read(ref reader));
-        }
-
-        return state;
+        return new LeaseState(granted, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadRest(Claim.Read));
     }
 
     public void Write(MsgPackWriter body)

@@ -17,16 +17,9 @@ internal sealed class DirectDeadlocks(LockHolders holders, Func<long, IEnumerabl
     public ReadOnlyMemory<byte> Answer(MsgPackReader arguments)
     {
         (string owner, TimeSpan stood) = (arguments.ReadString(), TimeSpan.FromMicroseconds(arguments.ReadInt64()));
-        var waits = new List<TicketWait>();
-        while (!arguments.AtEnd)
-        {
-            waits.Add(new TicketWait(arguments.ReadInt64(), arguments.ReadInt64()));
-        }
-
-        List<long> victims = VictimsAmong(owner, stood, waits);
+        List<TicketWait> waits = arguments.ReadRest(static (ref from) => new TicketWait(from.ReadInt64(), from.ReadInt64()));
         var answer = new MsgPackWriter(16);
-        answer.WriteArrayHead(victims.Count);
-        victims.ForEach(answer.WriteInt64);
+        answer.WriteList(VictimsAmong(owner, stood, waits), answer.WriteInt64);
         return answer.WrittenMemory;
     }
 

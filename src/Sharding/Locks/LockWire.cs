@@ -53,13 +53,6 @@ internal static class LockWire
     public static LockConflict Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
-        RowLockRequest request = ReadRequest(ref reader);
-        var holders = new List<long>();
-        while (!reader.AtEnd)
-        {
-            holders.Add(reader.ReadInt64());
-        }
-
-        return new LockConflict(request, holders);
+        return new LockConflict(ReadRequest(ref reader), reader.ReadRest(static (ref from) => from.ReadInt64()));
     }
 }

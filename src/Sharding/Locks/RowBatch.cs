@@ -118,10 +118,5 @@ internal abstract class RowBatch(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte
         return refusal;
     }
 
-    private ReadOnlyMemory<byte> PageOf(List<int> numbers)
-    {
-        var page = new MsgPackWriter();
-        numbers.ForEach(number => page.WriteRaw(rows[number].Span));
-        return page.WrittenMemory;
-    }
+    private ReadOnlyMemory<byte> PageOf(List<int> numbers) => RowPages.Join(numbers.Select(number => rows[number]));
 }

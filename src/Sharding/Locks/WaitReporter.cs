@@ -35,16 +35,7 @@ internal sealed class WaitReporter(OwnerReign reign, TimeSpan pause)
         }
     }
 
-    private static HashSet<long> ReadVictims(MsgPackReader answer)
-    {
-        var victims = new HashSet<long>();
-        for (int left = answer.ReadArrayHead(); left > 0; left--)
-        {
-            victims.Add(answer.ReadInt64());
-        }
-
-        return victims;
-    }
+    private static HashSet<long> ReadVictims(MsgPackReader answer) => [.. answer.ReadList(static (ref from) => from.ReadInt64())];
 
     private async Task ReportAsync(List<TicketWait> waits, TimeSpan stood)
     {

@@ -47,16 +47,7 @@ internal sealed class KeyPages
         return null;
     }
 
-    private Task<byte[]> AskForRest()
-    {
-        var request = new MsgPackWriter();
-        foreach (ReadOnlyMemory<byte> key in keys.AsSpan(next))
-        {
-            request.WriteRaw(key.Span);
-        }
-
-        return ask(request.WrittenMemory);
-    }
+    private Task<byte[]> AskForRest() => ask(RowPages.Join(keys.Skip(next)));
 
     private sealed class PageCursor(ReadOnlyMemory<byte> rows) : IndexCursor
     {
@@ -67,7 +58,7 @@ internal sealed class KeyPages
         public override bool MoveNext()
         {
             start = end;
-            end += end == rows.Length ? 0 : new MsgPackReader(rows.Span[end..]).ReadRaw().Length;
+            end += end == rows.Length ? 0 : RowPages.LengthOfFirst(rows.Span[end..]);
             return end > start;
         }
 

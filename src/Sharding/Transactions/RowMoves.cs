@@ -188,7 +188,7 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         int end = 0;
         while (end < keys.Length && end < KeysLength)
         {
-            end += Branch.LengthOfFirst(keys.Span[end..]);
+            end += RowPages.LengthOfFirst(keys.Span[end..]);
         }
 
         source.CountWrites(table.SpaceId, 1);
@@ -277,7 +277,7 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         int end = 0;
         while (end < keys.Length && page.Length < PageLength)
         {
-            ReadOnlySpan<byte> key = keys.Slice(end, Branch.LengthOfFirst(keys[end..]));
+            ReadOnlySpan<byte> key = keys.Slice(end, RowPages.LengthOfFirst(keys[end..]));
             end += key.Length;
             if (home.TryGetLatest(table.SpaceId, key, out ReadOnlySpan<byte> row))
             {

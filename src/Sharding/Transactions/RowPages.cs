@@ -19,6 +19,20 @@ internal static class RowPages
         return ranges;
     }
 
+    public static ReadOnlyMemory<byte> Join(IEnumerable<ReadOnlyMemory<byte>> values)
+    {
+        var page = new MsgPackWriter();
+        foreach (ReadOnlyMemory<byte> value in values)
+        {
+            page.WriteRaw(value.Span);
+        }
+
+        return page.WrittenMemory;
+    }
+
+    /// <summary>The length of a page's first value.</summary>
+    public static int LengthOfFirst(ReadOnlySpan<byte> page) => new MsgPackReader(page).ReadRaw().Length;
+
     /// <summary>Asks a place for one page, and copies it.</summary>
     public static Task<BranchRows> AskAsync(Place place, Func<IBranch, ValueTask<BranchRows>> call) => place.AskAsync(async branch =>
     {

@@ -146,13 +146,7 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
     {
         arguments.Skip();
         arguments.Skip();
-        var parts = new List<(Guid, bool)>();
-        while (!arguments.AtEnd)
-        {
-            parts.Add((new Guid(arguments.ReadBinary()), arguments.ReadBoolean()));
-        }
-
-        return parts;
+        return arguments.ReadRest(static (ref from) => (new Guid(from.ReadBinary()), from.ReadBoolean()));
     }
 
     /// <summary>The answer to ASK.</summary>
@@ -192,16 +186,8 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
         return arguments;
     }
 
-    private static bool?[] Outcomes(MsgPackReader answer)
-    {
-        bool?[] outcomes = new bool?[answer.ReadArrayHead()];
-        for (int i = 0; i < outcomes.Length; i++)
-        {
-            outcomes[i] = answer.TryReadNil() ? null : answer.ReadBoolean();
-        }
-
-        return outcomes;
-    }
+    private static bool?[] Outcomes(MsgPackReader answer) =>
+        answer.ReadList<bool?>(static (ref from) => from.TryReadNil() ? null : from.ReadBoolean());
 
     private async Task<bool> TellAsync(string owner, MsgPackWriter arguments) =>
         await CallAsync(owner, arguments).ConfigureAwait(false) is { } answer && new MsgPackReader(answer.Span).ReadBoolean();

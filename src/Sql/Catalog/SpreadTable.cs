@@ -85,13 +85,7 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
         reader.ReadArrayHead();
         reader.Skip();
         reader.Skip();
-        var places = new string[reader.ReadArrayHead()];
-        for (int i = 0; i < places.Length; i++)
-        {
-            places[i] = reader.ReadString();
-        }
-
-        return places;
+        return reader.ReadTexts();
     }
 
     /// <summary>Key of the table's map in <c>_schema</c>: which bucket is whose.</summary>

@@ -72,26 +72,11 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         return new Fragment(sql, types, values) { Brought = brought, Exchange = reader.AtEnd ? null : FragmentExchange.Read(ref reader, catalog) };
     }
 
-    public static void WriteTypes(SqlType[] types, MsgPackWriter output)
-    {
-        output.WriteArrayHead(types.Length);
-        foreach (SqlType type in types)
-        {
-            output.WriteUInt64(type.Oid);
-        }
-    }
+    public static void WriteTypes(SqlType[] types, MsgPackWriter output) => output.WriteList(types, type => output.WriteUInt64(type.Oid));
 
-    public static SqlType[] ReadTypes(ref MsgPackReader reader, CatalogSnapshot catalog)
-    {
-        var types = new SqlType[reader.ReadArrayHead()];
-        for (int i = 0; i < types.Length; i++)
-        {
-            uint oid = reader.ReadUInt32();
-            types[i] = catalog.FindType(oid) ?? throw new DbException(SqlStates.InternalError, $"a fragment has a value of the unknown type {oid}");
-        }
-
-        return types;
-    }
+    public static SqlType[] ReadTypes(ref MsgPackReader reader, CatalogSnapshot catalog) => Array.ConvertAll(
+        reader.ReadList(static (ref from) => from.ReadUInt32()),
+        oid => catalog.FindType(oid) ?? throw new DbException(SqlStates.InternalError, $"a fragment has a value of the unknown type {oid}"));
 
     /// <summary>Throws 54000 as soon as the row is too long for a message, so that it cannot exhaust the memory.</summary>
     public static void WriteRow(ReadOnlySpan<Datum> row, ReadOnlySpan<SqlType> types, MsgPackWriter output)

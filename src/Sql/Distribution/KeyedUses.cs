@@ -43,7 +43,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     public bool MayUseSession { get; private set; }
 
     /// <summary>Of a value of a key.</summary>
-    public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
+    /// <param name="evaluation">May be null for a value without casts.</param>
+    public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext? evaluation)
     {
         StackGuard.Check();
         return value switch
@@ -51,7 +52,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             BoundParameter parameter => parameters[parameter.Index],
             BoundField field => ValueOf(field.Record, parameters, evaluation) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
             BoundRelabel relabel => ValueOf(relabel.Operand, parameters, evaluation),
-            BoundCast cast => ValueOf(cast.Operand, parameters, evaluation) is { IsNull: false } operand ? cast.Cast.Convert(operand, evaluation) : Datum.Null,
+            BoundCast cast => ValueOf(cast.Operand, parameters, evaluation) is { IsNull: false } operand ? cast.Cast.Convert(operand, evaluation!) : Datum.Null,
             _ => ((BoundConstant)value).Value,
         };
     }

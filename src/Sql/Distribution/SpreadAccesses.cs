@@ -139,7 +139,7 @@ internal sealed class SpreadAccesses
     private static List<ShardAccess> AccessesOf(Use use, SpreadTable table, Datum[] parameters)
     {
         List<Datum[]> keys = use.Key is null ? [] : Keys(use.Key, parameters);
-        return keys.Count is 0 or > MostKeys ? [new ShardAccess(table, default, use.NeedsView)] : keys.ConvertAll(key => new ShardAccess(table, table.BucketOf(Write(use.Table, key).Span), use.NeedsView));
+        return keys.Count is 0 or > MostKeys ? [new ShardAccess(table, default, use.NeedsView)] : keys.ConvertAll(key => new ShardAccess(table, BucketHash.OfKey(use.Table, key), use.NeedsView));
     }
 
     /// <summary>True when a scan is limited to rows of distribution keys that are known before it runs.</summary>
@@ -164,7 +164,7 @@ internal sealed class SpreadAccesses
     /// <summary>What a fragment reads with these values of its parameters. Null when its key has a NULL.</summary>
     public static ShardAccess? Of(FragmentKey key, SpreadTable table, Datum[] parameters) =>
         Array.ConvertAll(key.Parameters, position => parameters[position]) is var values && !Array.Exists(values, value => value.IsNull)
-            ? new ShardAccess(table, table.BucketOf(Write(key.Table, values).Span), NeedsView: true)
+            ? new ShardAccess(table, BucketHash.OfKey(key.Table, values), NeedsView: true)
             : null;
 
     private static void Collect(PlanNode node, List<Use> uses)
@@ -291,34 +291,11 @@ internal sealed class SpreadAccesses
         List<Datum[]> keys = [[]];
         foreach (IReadOnlyList<BoundExpression> values in key)
         {
-            IEnumerable<Datum> known = values.Select(value => ValueOf(value, parameters));
+            IEnumerable<Datum> known = values.Select(value => KeyedUses.ValueOf(value, parameters, null));
             Datum[] distinct = [.. known.SelectMany(value => value.Kind == DatumKind.Array ? value.AsArray.Elements : [value]).Where(value => !value.IsNull).Distinct().Take(MostKeys + 1)];
             keys = [.. keys.SelectMany(start => distinct.Select(value => (Datum[])[.. start, value])).Take(MostKeys + 1)];
         }
 
         return keys;
-    }
-
-    private static Datum ValueOf(BoundExpression value, Datum[] parameters)
-    {
-        StackGuard.Check();
-        return value switch
-        {
-            BoundParameter parameter => parameters[parameter.Index],
-            BoundField field => ValueOf(field.Record, parameters) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
-            _ => ((BoundConstant)value).Value,
-        };
-    }
-
-    private static ReadOnlyMemory<byte> Write(TableDef table, Datum[] key)
-    {
-        var writer = new TupleWriter();
-        writer.Begin(key.Length);
-        for (int i = 0; i < key.Length; i++)
-        {
-            TableCodecs.Of(table.Columns[table.Distribution.Columns[i]]).Write(key[i], writer.Output);
-        }
-
-        return writer.Written.ToArray();
     }
 }

@@ -78,7 +78,7 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
         await PassAsync(call with { IsAnswer = true });
 
         // The real network carries one value.
-        return answer[..Branch.LengthOfFirst(answer.Span)];
+        return answer[..RowPages.LengthOfFirst(answer.Span)];
     }
 
     public (IPeerNetwork Network, string Address) WayTo(string from, string to, IPeerNetwork toHome) =>

@@ -139,29 +139,18 @@ internal static class PluginRows
 
     private static PluginRow ReadPlugin(ref MsgPackReader fields, Dictionary<string, string> digests)
     {
-        (string name, bool isEnabled, ImmutableArray<string> services) = (fields.ReadString(), fields.ReadBoolean(), ReadTexts(ref fields));
+        (string name, bool isEnabled, ImmutableArray<string> services) = (fields.ReadString(), fields.ReadBoolean(), [.. fields.ReadTexts()]);
         var id = new PluginId(name, fields.ReadString());
-        return new PluginRow(id, isEnabled, fields.ReadString(), services, ReadTexts(ref fields), digests.GetValueOrDefault($"{id}", ""));
+        return new PluginRow(id, isEnabled, fields.ReadString(), services, [.. fields.ReadTexts()], digests.GetValueOrDefault($"{id}", ""));
     }
 
     private static ServiceRow ReadService(ref MsgPackReader fields)
     {
         (string plugin, string name) = (fields.ReadString(), fields.ReadString());
-        return new ServiceRow(new PluginId(plugin, fields.ReadString()), name, ReadTexts(ref fields), fields.ReadString());
+        return new ServiceRow(new PluginId(plugin, fields.ReadString()), name, [.. fields.ReadTexts()], fields.ReadString());
     }
 
     private static PluginId ReadId(ref MsgPackReader fields) => new(fields.ReadString(), fields.ReadString());
-
-    private static ImmutableArray<string> ReadTexts(ref MsgPackReader fields)
-    {
-        string[] texts = new string[fields.ReadArrayHead()];
-        for (int i = 0; i < texts.Length; i++)
-        {
-            texts[i] = fields.ReadString();
-        }
-
-        return [.. texts];
-    }
 
     private static FieldWriter Texts(ImmutableArray<string> texts) => SystemRows.Array([.. texts.Select(Of)]);
 }

@@ -95,24 +95,13 @@ internal sealed record StoredTrigger
                 "new" => trigger with { NewRows = TableExtras.ReadNullable(ref row) },
                 "deferral" => trigger with { Deferral = TableExtras.ReadNullable(ref row) is { } word ? Enum.Parse<Deferral>(word) : null },
                 "comment" => trigger with { Comment = TableExtras.ReadNullable(ref row) },
-                "columns" => trigger with { Columns = ReadTexts(ref row) },
-                "arguments" => trigger with { Arguments = ReadTexts(ref row) },
+                "columns" => trigger with { Columns = row.ReadTexts() },
+                "arguments" => trigger with { Arguments = row.ReadTexts() },
                 _ => StoredRoutines.Skip(ref row, trigger),
             };
         }
 
         return trigger;
-    }
-
-    private static string[] ReadTexts(ref MsgPackReader row)
-    {
-        string[] texts = new string[row.ReadArrayHead()];
-        for (int i = 0; i < texts.Length; i++)
-        {
-            texts[i] = row.ReadString();
-        }
-
-        return texts;
     }
 
     public static string EventName(TriggerKind kind) => kind switch

@@ -39,11 +39,9 @@ internal sealed record ExchangeOutput(long Outbox, SqlType[] Types, int[] Key, b
 /// <param name="Output">Null when the rows go to the coordinator.</param>
 internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, IReadOnlyList<ExchangeInput> Inputs, ExchangeOutput? Output)
 {
-    private delegate T ItemReader<T>(ref MsgPackReader reader);
-
     public static FragmentExchange Read(ref MsgPackReader reader, CatalogSnapshot catalog)
     {
-        string[] places = ReadAll(ref reader, static (ref from) => from.ReadString());
+        string[] places = reader.ReadTexts();
         int self = (int)reader.ReadInt64();
         var inputs = new ExchangeInput[reader.ReadArrayHead()];
         for (int i = 0; i < inputs.Length; i++)
@@ -56,9 +54,9 @@ internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, 
 
     public void Write(MsgPackWriter writer)
     {
-        WriteAll(writer, Places, name => writer.WriteString(name));
+        writer.WriteTexts(Places);
         writer.WriteInt64(Self);
-        WriteAll(writer, Inputs, input => WriteInput(writer, input));
+        writer.WriteList(Inputs, input => WriteInput(writer, input));
         if (Output is not { } output)
         {
             writer.WriteNil();
@@ -68,7 +66,7 @@ internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, 
         writer.WriteArrayHead(7);
         writer.WriteInt64(output.Outbox);
         Fragment.WriteTypes(output.Types, writer);
-        WriteAll(writer, output.Key, column => writer.WriteInt64(column));
+        writer.WriteNumbers(output.Key);
         writer.WriteBoolean(output.KeepsNullKeys);
         writer.WriteBinary(MemoryMarshal.AsBytes(output.PlaceOfBucket.AsSpan()));
         writer.WriteInt64(output.MostRows);
@@ -80,9 +78,9 @@ internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, 
         writer.WriteArrayHead(5);
         writer.WriteInt64(input.Outbox);
         writer.WriteInt64(input.Relation.Rows);
-        WriteAll(writer, input.Relation.Columns, column => writer.WriteString(column.Name));
+        writer.WriteList(input.Relation.Columns, column => writer.WriteString(column.Name));
         Fragment.WriteTypes([.. input.Relation.Columns.Select(column => column.Type)], writer);
-        WriteAll(writer, input.Relation.Order, key =>
+        writer.WriteList(input.Relation.Order, key =>
         {
             writer.WriteArrayHead(2);
             writer.WriteInt64(key.Column);
@@ -94,9 +92,9 @@ internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, 
     {
         reader.ReadArrayHead();
         long outbox = reader.ReadInt64(), rows = reader.ReadInt64();
-        string[] names = ReadAll(ref reader, static (ref from) => from.ReadString());
+        string[] names = reader.ReadTexts();
         ExchangedColumn[] columns = [.. names.Zip(Fragment.ReadTypes(ref reader, catalog), (name, type) => new ExchangedColumn(name, type))];
-        ExchangeOrder[] order = ReadAll(ref reader, static (ref from) =>
+        ExchangeOrder[] order = reader.ReadList(static (ref from) =>
         {
             from.ReadArrayHead();
             return new ExchangeOrder((int)from.ReadInt64(), from.ReadBoolean());
@@ -109,29 +107,9 @@ internal sealed record FragmentExchange(IReadOnlyList<string> Places, int Self, 
         reader.ReadArrayHead();
         long outbox = reader.ReadInt64();
         SqlType[] types = Fragment.ReadTypes(ref reader, catalog);
-        int[] key = ReadAll(ref reader, static (ref from) => (int)from.ReadInt64());
+        int[] key = reader.ReadNumbers();
         bool keepsNullKeys = reader.ReadBoolean();
         ushort[] places = MemoryMarshal.Cast<byte, ushort>(reader.ReadBinary()).ToArray();
         return new ExchangeOutput(outbox, types, key, keepsNullKeys, places) { MostRows = reader.ReadInt64(), HeldBytes = reader.ReadInt64() };
-    }
-
-    private static void WriteAll<T>(MsgPackWriter writer, IReadOnlyList<T> items, Action<T> write)
-    {
-        writer.WriteArrayHead(items.Count);
-        foreach (T item in items)
-        {
-            write(item);
-        }
-    }
-
-    private static T[] ReadAll<T>(ref MsgPackReader reader, ItemReader<T> read)
-    {
-        var items = new T[reader.ReadArrayHead()];
-        for (int i = 0; i < items.Length; i++)
-        {
-            items[i] = read(ref reader);
-        }
-
-        return items;
     }
 }

@@ -11,8 +11,7 @@ internal sealed record OutboxReport(long Bytes, long[] Rows)
     {
         long[] numbers = outbox is null ? [] : [outbox.Bytes, .. outbox.Rows];
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(numbers.Length);
-        Array.ForEach(numbers, writer.WriteInt64);
+        writer.WriteList(numbers, writer.WriteInt64);
         return writer.ToArray();
     }
 
@@ -20,12 +19,7 @@ internal sealed record OutboxReport(long Bytes, long[] Rows)
     public static OutboxReport? Read(ReadOnlySpan<byte> row)
     {
         var reader = new MsgPackReader(row);
-        long[] numbers = new long[reader.ReadArrayHead()];
-        for (int i = 0; i < numbers.Length; i++)
-        {
-            numbers[i] = reader.ReadInt64();
-        }
-
+        long[] numbers = reader.ReadList(static (ref from) => from.ReadInt64());
         return numbers.Length == 0 ? null : new OutboxReport(numbers[0], numbers[1..]);
     }
 

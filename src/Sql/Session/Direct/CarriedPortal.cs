@@ -30,20 +30,9 @@ public sealed record CarriedPortal(string Name, int Savepoints, string Tag, long
         var reader = new MsgPackReader(bytes);
         var portal = new CarriedPortal(
             reader.ReadString(), (int)reader.ReadInt64(), reader.ReadString(), reader.ReadInt64(), reader.ReadBoolean());
-        CarriedColumn[]? columns = reader.TryReadNil() ? null : new CarriedColumn[reader.ReadInt64()];
-        for (int i = 0; i < columns?.Length; i++)
-        {
-            columns[i] = new CarriedColumn(
-                reader.ReadString(), reader.ReadUInt32(), (int)reader.ReadInt64(), reader.ReadUInt32(), (short)reader.ReadInt64(),
-                reader.ReadBoolean());
-        }
-
-        short[] formats = new short[reader.ReadInt64()];
-        for (int i = 0; i < formats.Length; i++)
-        {
-            formats[i] = (short)reader.ReadInt64();
-        }
-
+        CarriedColumn[]? columns = reader.TryReadNil() ? null : DirectValues.ReadList(ref reader, static (ref from) => new CarriedColumn(
+            from.ReadString(), from.ReadUInt32(), (int)from.ReadInt64(), from.ReadUInt32(), (short)from.ReadInt64(), from.ReadBoolean()));
+        short[] formats = DirectValues.ReadList(ref reader, static (ref from) => (short)from.ReadInt64());
         int count = (int)reader.ReadInt64();
         return portal with { Columns = columns, Formats = formats, RowCount = count, Rows = reader.ReadBinary().ToArray() };
     }
@@ -68,12 +57,7 @@ public sealed record CarriedPortal(string Name, int Savepoints, string Tag, long
             writer.WriteBoolean(column.IsOutdated);
         }
 
-        writer.WriteInt64(Formats.Count);
-        foreach (short format in Formats)
-        {
-            writer.WriteInt64(format);
-        }
-
+        writer.WriteList(Formats, static (to, format) => to.WriteInt64(format));
         writer.WriteInt64(RowCount);
         writer.WriteBinary(Rows.Span);
         return writer.ToArray();

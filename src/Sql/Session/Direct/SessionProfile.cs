@@ -19,11 +19,7 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
     {
         var reader = new MsgPackReader(Bytes = bytes);
         (Login, DatabaseOid, Database) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString());
-        while (!reader.AtEnd)
-        {
-            Settings.Add((reader.ReadString(), reader.ReadString()));
-        }
-
+        Settings.AddRange(reader.ReadRest(static (ref from) => (from.ReadString(), from.ReadString())));
         hash = SameBytes.Instance.GetHashCode(bytes);
         InvalidatesStatements = SettingOf("pico_stmt_invalidation") is not null;
         MayPreferReplica = SettingOf("read_preference") is not null;
