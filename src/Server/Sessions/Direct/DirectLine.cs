@@ -18,21 +18,28 @@ internal sealed class DirectLine
     private readonly Stream stream;
     private readonly DirectFrames frames;
     private readonly Func<bool> isPrimary;
+    private readonly TimeProvider time;
     private readonly ITimer watch;
     private volatile string? end;
     private long lastNumber;
     private int quietLooks;
     private int deposedLooks;
+    private int idleLooks;
+    private long sentAt;
 
     /// <param name="isPrimary">False when the catalog names another primary than the one at the other end.</param>
     public DirectLine(Stream stream, Func<bool> isPrimary, TimeProvider time)
     {
         (this.stream, this.isPrimary, frames) = (stream, isPrimary, new DirectFrames(stream));
+        (this.time, sentAt) = (time, time.GetTimestamp());
         watch = time.CreateTimer(_ => Watch(), null, Look, Look);
         _ = ListenAsync();
     }
 
-    public bool IsOpen => end is null;
+    /// <summary>False also when this process has stood still for so long that the owner may have ended the stream.</summary>
+    public bool IsOpen => end is null && !HasPaused;
+
+    private bool HasPaused => time.GetElapsedTime(Volatile.Read(ref sentAt)) > RunningRequests.Silence - (2 * Look);
 
     /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
     public ValueTask<DirectReply> SendAsync(DirectRequest request)
@@ -46,7 +53,7 @@ internal sealed class DirectLine
                 return default;
             }
 
-            quietLooks = waiting.Count == 0 ? 0 : quietLooks;
+            (quietLooks, idleLooks, sentAt) = (waiting.Count == 0 ? 0 : quietLooks, 0, time.GetTimestamp());
             waiting.Add(number = ++lastNumber, statement);
         }
 
@@ -135,15 +142,15 @@ internal sealed class DirectLine
     {
         bool isDeposed = !isPrimary();
         string? reason;
-        bool asks;
         lock (gate)
         {
             (quietLooks, deposedLooks) = (quietLooks + 1, isDeposed ? deposedLooks + 1 : 0);
-            asks = waiting.Count > 0;
+            idleLooks = waiting.Count > 0 ? 0 : idleLooks + 1;
             reason = deposedLooks >= DeposedLooks ? "another instance is primary"
                 : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the replicaset that holds the bucket did not answer for {(Look * SilentLooks).TotalSeconds} s"
-                : quietLooks >= IdleLooks ? "the connection was idle"
+                : idleLooks >= IdleLooks || (HasPaused && waiting.Count == 0) ? "the connection was idle"
                 : null;
+            Volatile.Write(ref sentAt, time.GetTimestamp());
             end ??= reason;
         }
 
@@ -151,7 +158,7 @@ internal sealed class DirectLine
         {
             Close(reason);
         }
-        else if (asks)
+        else
         {
             Tell(DirectFrame.Ping);
         }

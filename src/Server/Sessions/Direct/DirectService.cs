@@ -33,7 +33,7 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
                     frames.SendSoon();
                 }
 
-                if (!await next.ConfigureAwait(false))
+                if (!await next.ConfigureAwait(false) || !unanswered.NoteFrame())
                 {
                     return;
                 }
@@ -69,7 +69,6 @@ internal sealed class DirectService(DirectStatements statements, TimeProvider ti
 
     private void Take(DirectFrames frames, RunningRequests unanswered, CancellationToken lost)
     {
-        unanswered.NoteFrame();
         if (frames.Kind == DirectFrame.Ping)
         {
             frames.Write(DirectFrame.Ping);

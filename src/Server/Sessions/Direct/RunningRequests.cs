@@ -9,22 +9,30 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class RunningRequests : IDisposable
 {
-    /// <summary>Fewer than those after which a <see cref="DirectLine"/> gives up. It pings at each look while it waits.</summary>
-    private const int SilentLooks = DirectLine.SilentLooks * 3 / 4;
+    /// <summary>Shorter than the silence after which a <see cref="DirectLine"/> gives up. It pings at each look.</summary>
+    public static readonly TimeSpan Silence = DirectLine.Look * (DirectLine.SilentLooks * 3 / 4);
 
     private readonly ConcurrentDictionary<long, DirectRequest> running = new();
     private readonly DirectStatements statements;
     private readonly ITimer watch;
-    private int quietLooks;
+    private readonly TimeProvider time;
+    private long heardAt;
 
     public RunningRequests(DirectStatements statements, TimeProvider time)
     {
-        this.statements = statements;
+        (this.statements, this.time, heardAt) = (statements, time, time.GetTimestamp());
         watch = time.CreateTimer(_ => Look(), null, DirectLine.Look, DirectLine.Look);
     }
 
-    /// <summary>Call this for each frame that arrives.</summary>
-    public void NoteFrame() => Volatile.Write(ref quietLooks, 0);
+    /// <summary>
+    /// Call this for each frame that arrives. Returns false after a silence, and the stream must end then: the frame may have been on
+    /// its way for so long that its sender has given it up.
+    /// </summary>
+    public bool NoteFrame()
+    {
+        long now = time.GetTimestamp();
+        return time.GetElapsedTime(Interlocked.Exchange(ref heardAt, now), now) < Silence;
+    }
 
     public void Add(long number, DirectRequest request) => running[number] = request;
 
@@ -37,7 +45,7 @@ internal sealed class RunningRequests : IDisposable
 
     private void Look()
     {
-        if (Interlocked.Increment(ref quietLooks) == SilentLooks)
+        if (time.GetElapsedTime(Volatile.Read(ref heardAt)) >= Silence)
         {
             foreach (DirectRequest request in running.Values.Where(request => request.Action == PartAction.None))
             {
