@@ -240,7 +240,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     {
         FilterNode or ProjectNode or AggregateNode or NestedLoopJoinNode => Probes.WithSubqueries(node, isOrdered),
         // A new key is checked at once, so "SET id = id - 1" needs the scan's order.
-        UpdateNode n => Placed(Probes.WithSubqueries(n, SetsKey(n, n.Assignments)), n.Table, "each row's"),
+        UpdateNode n => Placed(Probes.WithSubqueries(n, NeedsOrder(n, n.Assignments)), n.Table, "each row's"),
         ProjectSetNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         SortNode n => n with { Input = Rewrite(n.Input, false) },
         TopNNode n => n with { Input = Rewrite(n.Input, false) },
@@ -255,8 +255,10 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         _ => LargeInputs(node, isOrdered),
     };
 
-    private static bool SetsKey(WriteNode node, IEnumerable<BoundAssignment> assignments) =>
-        assignments.Any(one => node.Table.MayChangeKey(one.Ordinal));
+    /// <summary>A join that is large enough for an exchange does without the order, because all its rows would come here.</summary>
+    private bool NeedsOrder(WriteNode node, IEnumerable<BoundAssignment> assignments) =>
+        assignments.Any(one => node.Table.MayChangeKey(one.Ordinal))
+        && !(IsJoin(node.Children[0]) && Exchanged(StackGuard.Checked(node).Children[0], isOrdered: false) is not null);
 
     private static IEnumerable<BoundAssignment> Updates(MergeNode node) =>
         node.Clauses.Where(clause => clause.IsMatched).SelectMany(clause => clause.Assignments);
@@ -278,7 +280,7 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
             LockRowsNode n => n with { Input = Rewrite(n.Input, true) },
             InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
             DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-            MergeNode n => Placed(n with { Source = Rewrite(n.Source, SetsKey(n, Updates(n))) }, n.Table, "each row's"),
+            MergeNode n => Placed(n with { Source = Rewrite(n.Source, NeedsOrder(n, Updates(n))) }, n.Table, "each row's"),
             PointUpdateNode n => Placed(n, n.Table, ByKey),
             PointDeleteNode n => Placed(n, n.Table, ByKey),
             _ => node,

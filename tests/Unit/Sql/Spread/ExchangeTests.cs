@@ -141,6 +141,7 @@ public sealed class ExchangeTests : IAsyncLifetime
     [InlineData("select count(*) from a join b on a.k = b.k + 0 * (1 / (b.id - 7))")]
     [InlineData("select sum(1 / (a.id - 7) + b.id) from a join b on a.k = b.k")]
     [InlineData("update a set k = 1 / (a.id - 7) from b where a.k = b.k")]
+    [InlineData("update a set id = a.id + 0 * (1 / (a.id - 7)) from b where a.k = b.k")]
     public async Task An_error_at_one_place_is_the_statements(string sql)
     {
         Assert.Contains("Send by hash", await client.LinesAsync("explain (costs off) " + sql));
