@@ -41,6 +41,8 @@ public sealed class HomeLeases : ITableClaimer
     /// <summary>False while a reader may rely on the gate, or a transaction may have row locks at the home alone.</summary>
     private bool MayGrant => coordinator.Gate.IsGone && coordinator.Locks.Upgrade.IsComplete();
 
+    bool ITableClaimer.IsSpread(uint spaceId) => coordinator.IsSpread(spaceId);
+
     ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode)
     {
         ClaimKind kind = mode == TableLockMode.Exclusive ? ClaimKind.Whole : ClaimKind.Writes;

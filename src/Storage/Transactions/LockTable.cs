@@ -144,9 +144,8 @@ internal sealed class LockTable
         List<LockWait> waiters = space.Lock.Waiters;
         for (int i = 0; i < waiters.Count; i++)
         {
-            // The table may have come to need a claim since the request.
             LockWait next = waiters[i];
-            Claims?.Open(space, next.Mode);
+            Claims?.OpenIfSpread(space, next.Mode);
             if ((i == 0 || TableLock.IsClaim(next.Mode)) && IsFree(next.Transaction, space, next.Mode) && IsClaimed(space, next.Mode))
             {
                 waiters.RemoveAt(i--);

@@ -5,6 +5,9 @@ public interface ITableClaimer
 {
     /// <summary>Called under the engine's lock, so it must not wait. Returns null when no other database uses the table.</summary>
     ITableClaim? Claim(uint spaceId, TableLockMode mode);
+
+    /// <summary>True for a table whose rows may be in other databases. It takes no lock, and nor does a claim for such a table.</summary>
+    bool IsSpread(uint spaceId);
 }
 
 /// <summary>The request that other databases keep their transactions off a table. It is disposed of under the engine's lock.</summary>
@@ -37,6 +40,15 @@ internal sealed class TableClaims(ITableClaimer claimer, Action<SpaceState> gran
                 ? Task.CompletedTask
                 : claim.Confirmed.ContinueWith(_ => grantWaiters(space), CancellationToken.None, default, TaskScheduler.Default);
             standing.Add((space, mode), (claim, served));
+        }
+    }
+
+    /// <summary>For a request that has waited: its table may have been spread meanwhile. Also on loan.</summary>
+    public void OpenIfSpread(SpaceState space, TableLockMode mode)
+    {
+        if (claimer.IsSpread(space.Id))
+        {
+            Open(space, mode);
         }
     }
 

@@ -26,6 +26,8 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
     public ValueTask DisposeAsync() => database.DisposeAsync();
 
+    bool ITableClaimer.IsSpread(uint spaceId) => isSpread;
+
     ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode)
     {
         claims.AddRange(isSpread ? [new TestClaim()] : []);
