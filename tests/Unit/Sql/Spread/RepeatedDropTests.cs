@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Sql.Transactions;
 using Xunit;
 
@@ -19,8 +20,24 @@ public sealed class RepeatedDropTests
         await s.C.RunAsync("alter table app.other rename to t");
         await s.A.RunAsync("commit");
 
-        Exception? failure = await Record.ExceptionAsync(() => dropping);
+        await dropping;
         Assert.Equal("(9)", await s.C.RunAsync("select count(*) from public.t"));
+        Assert.Equal("(t)", await s.C.RunAsync("select to_regclass('app.t') is null"));
+    }
+
+    [Fact]
+    public async Task So_it_does_if_its_name_changes_meaning_while_its_map_is_deleted()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await using var other = new SqlClient(twins.Places.Bench.Session());
+        await twins.Spread.RunAsync("create schema app; create table app.other (k int primary key); set search_path = app, public");
+        int calls = 0;
+        twins.Places.Silence = _ =>
+            Interlocked.Increment(ref calls) == 1 ? other.RunAsync("alter table app.other rename to t") : Task.CompletedTask;
+
+        Exception? failure = await Record.ExceptionAsync(() => twins.Spread.RunAsync("drop table t"));
+
+        Assert.Equal("(1200)", await other.RunAsync("select count(*) from public.t"));
         Assert.Equal(SqlStates.SerializationFailure, Assert.IsType<DbException>(failure).SqlState);
     }
 }
