@@ -45,6 +45,7 @@ internal static class NodeExpressions
 
         void Add(IEnumerable<BoundExpression?> expressions)
         {
+            Core.StackGuard.Check();
             foreach (BoundExpression expression in expressions.OfType<BoundExpression>())
             {
                 ExpressionRewriter.Visit(expression, part =>

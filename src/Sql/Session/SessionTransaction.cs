@@ -465,20 +465,26 @@ internal sealed class SessionTransaction(
             engine.Options.Audit?.TellEverywhere(audited);
         }
 
+        Publish(hasDdl, hasWrites, hasChangedParameters);
+    }
+
+    /// <summary>Makes the engine go by what was committed. The commit's announcement still stands.</summary>
+    private void Publish(bool hasDdl, bool hasWrites, bool hasChangedParameters)
+    {
         if (hasDdl && !hasWrites)
         {
             engine.CatalogChanged();
         }
 
-        if (hasDdl && engine.Named.LackLocks)
-        {
-            // Loading the catalog takes these locks. Other replicasets must hear of them before the announcement ends.
-            _ = engine.State;
-        }
-
         if (hasChangedParameters)
         {
             engine.Parameters.Apply();
+        }
+
+        if (hasDdl && engine.Named.LackLocks)
+        {
+            // Loading the catalog takes these locks, and other replicasets must hear of them before they go on.
+            _ = engine.State;
         }
     }
 

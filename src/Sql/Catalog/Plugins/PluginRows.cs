@@ -139,7 +139,8 @@ internal static class PluginRows
 
     private static PluginRow ReadPlugin(ref MsgPackReader fields, Dictionary<string, string> digests)
     {
-        (string name, bool isEnabled, ImmutableArray<string> services) = (fields.ReadString(), fields.ReadBoolean(), [.. fields.ReadTexts()]);
+        (string name, bool isEnabled, ImmutableArray<string> services) =
+            (fields.ReadString(), fields.ReadBoolean(), [.. fields.ReadTexts()]);
         var id = new PluginId(name, fields.ReadString());
         return new PluginRow(id, isEnabled, fields.ReadString(), services, [.. fields.ReadTexts()], digests.GetValueOrDefault($"{id}", ""));
     }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
@@ -5,7 +6,6 @@ using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Routines;
 using Picodata.Sql.Types;
-using System.Text.RegularExpressions;
 
 namespace Picodata.Sql;
 

@@ -41,7 +41,8 @@ internal sealed class HomeShards(Database database) : IShards
 
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => ["home"];
 
-    public bool TryPlace(Transaction home, SpreadTable table) => throw new NotSupportedException("there is one tier");
+    /// <summary>The table gets no map, so it stays at the home.</summary>
+    public bool TryPlace(Transaction home, SpreadTable table) => true;
 
     public ValueTask ClaimAsync(SpreadTable table, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
 

@@ -30,8 +30,8 @@ public sealed class LockTests
     public async Task An_exclusive_lock_keeps_row_locks_out_of_partitions(string locked)
     {
         await using Sessions s = await OpenAsync(1);
-        await s.A.RunAsync(
-            "create table r (id int primary key) partition by range (id); create table r0 partition of r default; insert into r values (1)");
+        await s.A.RunAsync("create table r (id int primary key) partition by range (id)");
+        await s.A.RunAsync("create table r0 partition of r default; insert into r values (1)");
         await s.A.RunAsync($"begin; lock table {locked} in exclusive mode");
 
         Task<string> locking = await s.BlockAsync(s.B, "select id from r for update");
