@@ -43,19 +43,23 @@ public sealed class DirectSilenceTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task An_idle_line_pings_and_is_not_used_after_its_process_has_stood_still()
+    /// <param name="seconds">Until the next look. More than a quarter of a second means that this process has stood still.</param>
+    [Theory]
+    [InlineData(1, 2.6)]
+    [InlineData(9, 0.25)]
+    public async Task An_idle_line_pings_and_takes_no_request_after_a_silence(int looks, double seconds)
     {
         var line = new DirectLine(near.GetStream(), () => true, time);
         var frames = new DirectFrames(far.GetStream());
-        for (int look = 0; look < 20; look++)
+        for (int look = 0; look < looks; look++)
         {
             time.Pass(0.25);
             time.Ring();
             Assert.True(await frames.ReadAsync(CancellationToken.None) && frames.Kind == DirectFrame.Ping && line.IsOpen);
         }
 
-        time.Pass(2.6);
+        time.Pass(seconds);
+        time.Ring();
 
         Assert.False(line.IsOpen);
     }

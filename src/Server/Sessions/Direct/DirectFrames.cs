@@ -36,7 +36,7 @@ internal enum DirectFrame : byte
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 9];
+    public static readonly byte[] Opening = [0x91, 10];
 
     /// <summary>Far more than a usual request or reply has. The reader ends the stream at a longer frame, for all its clients.</summary>
     private const int MostBytes = 4 << 20;

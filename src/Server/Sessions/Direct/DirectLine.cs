@@ -9,7 +9,8 @@ internal sealed class DirectLine
     /// <summary>Looks after which an owner that owes an answer is lost: while it is silent, and while another one is primary.</summary>
     public const int SilentLooks = 16, DeposedLooks = 2;
 
-    private const int IdleLooks = 40;
+    /// <summary>Looks after which a line is closed: without a request, and without a request or an answer to its pings.</summary>
+    private const int IdleLooks = 40, UnechoedLooks = 10;
 
     public static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
 
@@ -21,6 +22,7 @@ internal sealed class DirectLine
     private readonly TimeProvider time;
     private readonly ITimer watch;
     private volatile string? end;
+    private volatile bool isStale;
     private long lastNumber;
     private int quietLooks;
     private int deposedLooks;
@@ -36,8 +38,8 @@ internal sealed class DirectLine
         _ = ListenAsync();
     }
 
-    /// <summary>False also when this process has stood still for so long that the owner may have ended the stream.</summary>
-    public bool IsOpen => end is null && !HasPaused;
+    /// <summary>False also after a silence at which the owner may end the stream. A request would then get an unknown outcome.</summary>
+    public bool IsOpen => end is null && !isStale && !HasPaused;
 
     private bool HasPaused => time.GetElapsedTime(Volatile.Read(ref sentAt)) > RunningRequests.Silence - (2 * Look);
 
@@ -48,7 +50,7 @@ internal sealed class DirectLine
         long number;
         lock (gate)
         {
-            if (end is not null)
+            if (!IsOpen)
             {
                 return default;
             }
@@ -146,9 +148,10 @@ internal sealed class DirectLine
         {
             (quietLooks, deposedLooks) = (quietLooks + 1, isDeposed ? deposedLooks + 1 : 0);
             idleLooks = waiting.Count > 0 ? 0 : idleLooks + 1;
+            isStale |= HasPaused || (waiting.Count == 0 && quietLooks >= UnechoedLooks);
             reason = deposedLooks >= DeposedLooks ? "another instance is primary"
                 : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the replicaset that holds the bucket did not answer for {(Look * SilentLooks).TotalSeconds} s"
-                : idleLooks >= IdleLooks || (HasPaused && waiting.Count == 0) ? "the connection was idle"
+                : idleLooks >= IdleLooks || (isStale && waiting.Count == 0) ? "the connection was idle"
                 : null;
             Volatile.Write(ref sentAt, time.GetTimestamp());
             end ??= reason;
