@@ -130,8 +130,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     {
         StackGuard.Check();
         inner.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, row));
-        return inner.Bindings.Select(binding => binding.Value).Concat(inner.Left).Append(inner.Condition).All(part => Add(part, row))
-            && Add(inner.Plan);
+        return Add(inner.Plan);
     }
 
     private void AddTable(PlanNode node)

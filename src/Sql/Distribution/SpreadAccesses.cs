@@ -201,9 +201,9 @@ internal sealed class SpreadAccesses
 
         // A subquery counts as a read of all buckets. It has to be counted: the planner may make several nodes of another access.
         int first = uses.Count;
-        foreach (PlanNode subquery in NodeExpressions.SubqueriesOf(node))
+        foreach (SubPlanExpression subquery in NodeExpressions.SubqueriesOf(node))
         {
-            Collect(subquery, uses);
+            Collect(subquery.Plan, uses);
         }
 
         for (int i = first; i < uses.Count; i++)

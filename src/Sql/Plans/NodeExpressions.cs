@@ -36,30 +36,25 @@ internal static class NodeExpressions
         _ => null,
     };
 
-    /// <summary>The plans of the subqueries in these expressions.</summary>
-    public static List<PlanNode> SubqueriesOf(PlanNode node)
+    /// <summary>The subqueries in these expressions, or in the parameters of a fragment. One that is named twice is listed twice.</summary>
+    public static List<SubPlanExpression> SubqueriesOf(PlanNode node)
     {
-        var plans = new List<PlanNode>();
-        Add(node is FragmentNode fragment ? fragment.Parameters.Select(parameter => parameter.Value) : Of(node) ?? []);
-        return plans;
-
-        void Add(IEnumerable<BoundExpression?> expressions)
+        var found = new List<SubPlanExpression>();
+        IEnumerable<BoundExpression?> all = node is FragmentNode fragment ? fragment.Parameters.Select(one => one.Value) : Of(node) ?? [];
+        foreach (BoundExpression expression in all.OfType<BoundExpression>())
         {
-            Core.StackGuard.Check();
-            foreach (BoundExpression expression in expressions.OfType<BoundExpression>())
+            ExpressionRewriter.Visit(expression, part =>
             {
-                ExpressionRewriter.Visit(expression, part =>
+                if (part is SubPlanExpression inner)
                 {
-                    if (part is SubPlanExpression inner)
-                    {
-                        plans.Add(inner.Plan);
-                        Add([.. inner.Left, inner.Condition, .. inner.Bindings.Select(binding => binding.Value)]);
-                    }
+                    found.Add(inner);
+                }
 
-                    return true;
-                });
-            }
+                return true;
+            });
         }
+
+        return found;
     }
 
     private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);

@@ -137,27 +137,16 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
     {
         var read = new SortedSet<int>();
         bool isSerial = false;
-        Look(expression);
-        return new RowByRowExpression(expression.Type.Kind, compile(expression), [.. read.Select(slot => (slot, slots[slot]))], isSerial);
-
-        void Look(BoundExpression? root)
+        ExpressionRewriter.Visit(expression, part =>
         {
-            StackGuard.Check();
-            ExpressionRewriter.Visit(root ?? BoundConstant.True, part =>
+            isSerial |= SessionNeeds.OfNode(part);
+            if (part is BoundSlot slot)
             {
-                isSerial |= SessionNeeds.OfNode(part);
-                if (part is BoundSlot slot)
-                {
-                    read.Add(slot.Slot);
-                }
+                read.Add(slot.Slot);
+            }
 
-                if (part is SubPlanExpression plan)
-                {
-                    Array.ForEach([.. plan.Bindings.Select(binding => binding.Value), .. plan.Left, plan.Condition], Look);
-                }
-
-                return part is not SubPlanExpression;
-            });
-        }
+            return true;
+        });
+        return new RowByRowExpression(expression.Type.Kind, compile(expression), [.. read.Select(slot => (slot, slots[slot]))], isSerial);
     }
 }

@@ -62,7 +62,7 @@ internal sealed class Movement
                 break;
         }
 
-        foreach (PlanNode child in node.Children.Concat(PlanExpressions.SubPlans(node).Select(inner => inner.Plan)))
+        foreach (PlanNode child in node.Children.Concat(NodeExpressions.SubqueriesOf(node).Distinct().Select(inner => inner.Plan)))
         {
             Add(child, comes);
         }

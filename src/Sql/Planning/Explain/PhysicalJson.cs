@@ -90,7 +90,7 @@ internal static class PhysicalJson
         }
 
         var plans = new JsonArray();
-        foreach (SubPlanExpression plan in PlanExpressions.SubPlans(node))
+        foreach (SubPlanExpression plan in NodeExpressions.SubqueriesOf(node).Distinct())
         {
             plans.Add(Node(plan.Plan, plan.Bindings.Count == 0 ? "InitPlan" : "SubPlan", costs, statistics));
         }

@@ -61,7 +61,7 @@ internal static class PhysicalText
 
         int inner = indent + arrow.Length + 2;
         int number = 0;
-        foreach (SubPlanExpression plan in PlanExpressions.SubPlans(node))
+        foreach (SubPlanExpression plan in NodeExpressions.SubqueriesOf(node).Distinct())
         {
             Add(plan.Plan, inner, plan.Bindings.Count == 0 ? $"InitPlan {++number}" : $"SubPlan {++number}", costs, statistics, lines);
         }

@@ -48,7 +48,7 @@ internal static class RawText
         {
             FragmentNode fragment => [fragment],
             TogetherNode together => together.Brought.Concat(together.Exchanges.Select(exchange => exchange.Query)).Append(together.Plan).SelectMany(Fragments),
-            _ => node.Children.Concat(PlanExpressions.SubPlans(node).Select(inner => inner.Plan)).SelectMany(Fragments),
+            _ => node.Children.Concat(NodeExpressions.SubqueriesOf(node).Distinct().Select(inner => inner.Plan)).SelectMany(Fragments),
         };
     }
 }

@@ -116,6 +116,7 @@ public sealed class FragmentGuardTests
     [Theory]
     [InlineData("select id from p order by id limit nextval('s')")]
     [InlineData("select id from p order by code desc limit 1 offset nextval('s')")]
+    [InlineData("select id from p order by id limit (nextval('s') in (select id from g))::int")]
     public async Task A_volatile_limit_is_computed_once(string sql)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();

@@ -7,6 +7,7 @@ public sealed class WriteOrderTests
 {
     [Theory]
     [InlineData("update p set code = -1 where marked() < 3", "select marked()", "(3)")]
+    [InlineData("update p set code = -1 where marked() in (select id from g where id < 3) is true", "select marked()", "(3)")]
     [InlineData("delete from p where (select remaining() + 0 * id) > 90", "select remaining()", "(90)")]
     [InlineData("select count(b) from (select bump(id - 1) b from p for update) q", "select marked()", "(99)")]
     public async Task A_volatile_function_sees_the_earlier_rows_done(string sql, string check, string expected)
