@@ -17,6 +17,7 @@ internal readonly record struct CutResult(bool WasInTime, bool HasDelayed, TimeS
 /// U1 The home's view is opened after all answers to HOLD and before any OPEN, so the home's own commits need no hold.
 /// U2 The home holds its decisions and changes of maps until OPEN is answered. So no TRUNCATE or DROP is in some of the views only.
 /// U3 The cut counts only if every hold has stood until its OPEN. No clock is compared.
+/// U4 The owners wait only for the definitions that the home had at HOLD. So the cut is void if a spread table gets another one meanwhile.
 /// </summary>
 /// <param name="length">Of the holds.</param>
 internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan length, CancellationToken life)
@@ -101,9 +102,15 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
 #if PLANTED_BUGS
         home = PlantedBugs.OpensHomeFirst ? HomeMoment.Open(coordinator, uses) : null;
 #endif
+        DatabaseSchema sent = coordinator.Database.Schema;
         held = await HearAsync(places.ToDictionary(
             place => place.Key, place => place.Value.AskAsync(branch => branch.HoldAsync(number, length, default)))).ConfigureAwait(false);
         home ??= HomeMoment.Open(coordinator, uses);
+        if (ChangesSpreadTable(sent, coordinator.Database.Schema))
+        {
+            return default;
+        }
+
         decided.UnionWith(held.Values.SelectMany(answer => answer.Decided));
         unheardDeciders.UnionWith(held.Values.SelectMany(answer => answer.Parts).Select(part => part.Decider));
         unheardDeciders.RemoveWhere(decider => decider == PartNote.Home || held.ContainsKey(decider));
@@ -122,6 +129,10 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
             answers.Count == calls.Count && answers.Values.All(answer => answer.IsOpen), answers.Values.Any(answer => answer.HasDelayed),
             answers.Values.Any(answer => answer.HasClosed));
     }
+
+    /// <summary>Other tables are left out, or steady DDL on temporary tables would make every cut void.</summary>
+    private bool ChangesSpreadTable(DatabaseSchema before, DatabaseSchema now) => before.Version != now.Version
+        && now.Spaces.Any(space => !ReferenceEquals(space, before.Space(space.Id)) && coordinator.IsSpread(space.Id));
 
     /// <summary>Returns the answers that come in time, and leaves out the other replicasets.</summary>
     private async ValueTask<Dictionary<string, T>> HearAsync<T>(Dictionary<string, Task<T>> calls)

@@ -172,6 +172,28 @@ public sealed class CutTests
         Assert.False(await moment.ConfirmAsync([], [], default));
     }
 
+    /// <summary>HOLD has brought the owners only the earlier definition. An index of theirs may have the id of another one.</summary>
+    [Fact]
+    public async Task A_definition_that_changes_during_HOLD_gives_the_readers_the_next_cut()
+    {
+        await using TestShards shards = await StartAsync();
+        using IMoment earlier = await RequestAsync(shards);
+        TaskCompletionSource answer = Hold(shards, "east", "hold", out Task isHeld);
+        Task<IMoment> request = RequestAsync(shards);
+        await isHeld;
+
+        using (Transaction ddl = shards.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+        {
+            TestTables.Done(ddl.Delete(SystemSpaces.Index, TestTables.Tuple(TestShards.Table, 1)));
+            ddl.Commit();
+        }
+
+        answer.SetResult();
+
+        using IMoment moment = await request;
+        Assert.Equal(earlier.Cut + 2, moment.Cut);
+    }
+
     [Theory]
     [InlineData(100, true)]
     [InlineData(99, false)]
