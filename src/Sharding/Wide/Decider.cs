@@ -17,15 +17,18 @@ internal sealed class Decider
     private readonly PartWire wire;
     private readonly ReignWork work;
     private readonly Func<string, Guid, Task<bool>> tell;
+    private readonly Action<string>? abandoned;
 
     /// <summary>For each decision that is written: completes when all parts have applied it.</summary>
     private readonly ConcurrentDictionary<Guid, Task> telling = new();
 
     /// <summary>Goes on with the decisions of earlier reigns.</summary>
     /// <param name="tell">Tells a place that a transaction is committed. Returns true when its part is applied and acknowledged.</param>
-    public Decider(Decisions decisions, PartWire wire, ReignWork work, Func<string, Guid, Task<bool>> tell)
+    /// <param name="abandoned">Gets each place of a decision that was given up and has committed, before it is told.</param>
+    public Decider(
+        Decisions decisions, PartWire wire, ReignWork work, Func<string, Guid, Task<bool>> tell, Action<string>? abandoned = null)
     {
-        (this.decisions, this.wire, this.work, this.tell) = (decisions, wire, work, tell);
+        (this.decisions, this.wire, this.work, this.tell, this.abandoned) = (decisions, wire, work, tell, abandoned);
         foreach (Decision found in decisions.All)
         {
             Finish(found, TellFoundAsync(found));
@@ -182,6 +185,7 @@ internal sealed class Decider
             await acknowledged.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (acknowledged.IsCompletedSuccessfully && decisions.Recover(decision))
             {
+                decision.Places.ToList().ForEach(place => abandoned?.Invoke(place));
                 return [.. decision.Places.Select(place => tell(place, decision.Id))];
             }
         }

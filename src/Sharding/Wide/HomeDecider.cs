@@ -22,7 +22,7 @@ internal sealed class HomeDecider : IAsyncDisposable
             FateOf = environment.FateOf,
             AreAllUpgraded = () => coordinator.Gate.IsUpgraded,
         };
-        Decider = new Decider(Decisions, wire, Work, TellAsync);
+        Decider = new Decider(Decisions, wire, Work, TellAsync, DoubtIfMixed);
         Loans = new CutDesk(coordinator, Work, environment.Random.NextInt64(long.MaxValue / 2));
         var deadlocks = new DirectDeadlocks(coordinator.Locks, coordinator.Database.BlockersOfDirect, environment.Time);
         Desk = new PartDesk(Work, Decider, owner: null, Loans, deadlocks);
@@ -48,6 +48,15 @@ internal sealed class HomeDecider : IAsyncDisposable
     {
         await Decider.StopAsync().ConfigureAwait(false);
         await Work.EndAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>While a member runs 0.2.0, only a handshake applies a part whose branch has ended.</summary>
+    private void DoubtIfMixed(string name)
+    {
+        if (!wire.AreAllUpgraded() && coordinator.Owner(name) is var owner)
+        {
+            owner.Doubt(owner.Epoch);
+        }
     }
 
     private async Task<bool> TellAsync(string owner, Guid id)

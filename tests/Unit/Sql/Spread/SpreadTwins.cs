@@ -29,10 +29,10 @@ internal sealed class SpreadTwins(SpreadPlaces places, SqlServer single) : IAsyn
 
     public long RowsAtHome => RowsAtHomeOf("t");
 
-    public static async Task<SpreadTwins> OpenAsync(string? version = null)
+    public static async Task<SpreadTwins> OpenAsync(string? version = null, bool isUpgraded = true)
     {
         var twins = new SpreadTwins(await SpreadPlaces.OpenAsync(3, version: version), await SqlServer.StartAsync());
-        twins.Places.CopiesByLog = true;
+        (twins.Places.CopiesByLog, twins.Places.IsUpgraded) = (true, isUpgraded);
         Assert.Equal("", await twins.RunAsync(Tables));
         await twins.SpreadAsync();
         Assert.InRange(twins.RowsAtHome, 1, 700);

@@ -11,10 +11,12 @@ public sealed class WideCommitTests
 {
     private const string Update = "update p set code = 1", Sum = "select sum(code) from p";
 
-    [Fact]
-    public async Task A_primary_that_gets_its_lease_back_finishes_the_decision_that_it_had_given_up()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_primary_that_gets_its_lease_back_finishes_the_decision_that_it_had_given_up(bool isUpgraded)
     {
-        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync(isUpgraded: isUpgraded);
         Database home = twins.Places.Bench.Database;
         await Poll.UntilAsync(() => Decisions.StoredIn(home).Count == 0, "the decisions of the moves are gone");
         await home.WaitDurableAsync(home.AppliedLsn, CancellationToken.None);
@@ -27,6 +29,7 @@ public sealed class WideCommitTests
         home.ReleaseCommitsUpTo(long.MaxValue - 1);
 
         await Poll.UntilAsync(() => Decisions.StoredIn(home).Count == 0, "the parts have heard of it");
+        Assert.All(twins.Places.Owners.Values, owner => Assert.Empty(owner.PreparedTransactions()));
         Assert.Equal("(100)", await twins.Spread.RunAsync(Sum));
     }
 
