@@ -68,7 +68,7 @@ public static class MemberVersions
     private static (string Name, string Version)? FindOlder(Transaction transaction, Version needed)
     {
         (string, string)? older = null;
-        int nameAt = PicoSystemTables.Instance.Ordinal("name"), versionAt = PicoSystemTables.Instance.Ordinal("picodata_version"), stateAt = PicoSystemTables.Instance.Ordinal("target_state");
+        int nameAt = PicoSystemTables.Instance.Ordinal("name"), versionAt = PicoSystemTables.Instance.Ordinal("picodata_version"), stateAt = PicoSystemTables.Instance.Ordinal("current_state");
         SystemRows.ForEach(transaction, PicoSystemTables.Instance, tuple =>
         {
             (string name, string version, bool isExpelled) = ("", "", false);
