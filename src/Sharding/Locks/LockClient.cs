@@ -86,7 +86,7 @@ internal sealed class LockClient(ICoordinator coordinator, Transaction home)
             return new WriteResult(answer.Outcome, isDuplicate ? home.Schema.Space(spaceId)?.Index(answer.IndexId) : null);
         }
 
-        var begun = new OwnerWait(coordinator, home, conflict);
+        var begun = new OwnerWait(coordinator, home, conflict with { Request = conflict.Request with { IsTentative = !waits } });
         if (waits || !(begun.MeetsOpenTransaction || hasOutwaited))
         {
             // A batch may have queued at the home for a later row.

@@ -5,7 +5,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// Locks in the frames of <see cref="BranchWire"/>. A request is space, index, hash and mode. A conflict is a request and then tickets.
+/// Locks in the frames of <see cref="BranchWire"/>. A request is space, index, hash, mode and whether it is tentative.
+/// A conflict is a request and then tickets.
 /// </summary>
 internal static class LockWire
 {
@@ -15,10 +16,14 @@ internal static class LockWire
         writer.WriteUInt64(request.IndexId);
         writer.WriteUInt64(request.Hash);
         writer.WriteInt64((long)request.Mode);
+        writer.WriteBoolean(request.IsTentative);
     }
 
     public static RowLockRequest ReadRequest(ref MsgPackReader reader) =>
-        new(reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadUInt64(), (RowLockMode)reader.ReadInt64());
+        new(reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadUInt64(), (RowLockMode)reader.ReadInt64())
+        {
+            IsTentative = reader.ReadBoolean(),
+        };
 
     /// <summary>Reads the mode in front of primary keys, which are arrays. A branch without a ticket sends none.</summary>
     public static RowLockMode ReadMode(ref MsgPackReader reader) =>

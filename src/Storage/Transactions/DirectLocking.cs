@@ -102,8 +102,9 @@ public static class DirectLocking
     internal static long ShownTicket(Transaction holder) => holder.Ticket < 0 && holder.HeldRows.EndElsewhere ? 0 : holder.Ticket;
 
     /// <summary>A part that was rolled back may linger, so a transaction can seem to wait for itself.</summary>
-    private static IEnumerable<TicketWait> WaitsOf(Transaction waiter, LockTable locks) => waiter.Waiting is { Table: null } wait
-        ? locks.BlockersOf(wait).Select(holder => new TicketWait(waiter.Ticket, holder.Ticket))
-            .Where(found => found.Waiter != 0 && found.Waiter != found.Holder && Math.Min(found.Waiter, found.Holder) < 0)
-        : [];
+    private static IEnumerable<TicketWait> WaitsOf(Transaction waiter, LockTable locks) =>
+        waiter.Waiting is { Table: null, IsTentative: false } wait
+            ? locks.BlockersOf(wait).Select(holder => new TicketWait(waiter.Ticket, holder.Ticket))
+                .Where(found => found.Waiter != 0 && found.Waiter != found.Holder && Math.Min(found.Waiter, found.Holder) < 0)
+            : [];
 }

@@ -532,7 +532,7 @@ internal sealed class LockTable
         pending.Push(start);
         while (pending.TryPop(out Transaction? transaction))
         {
-            if (transaction.Waiting is not { } wait || transaction.IsInBackground())
+            if (transaction.Waiting is not { IsTentative: false } wait || transaction.IsInBackground())
             {
                 continue;
             }

@@ -77,11 +77,25 @@ public static class RemoteLocking
     }
 
     /// <summary>Takes a lock, or joins its queue. Returns the wait, or null. A repeated call keeps the position in the queue.</summary>
-    public static Task? QueueFor(this Transaction transaction, RowLockRequest request) => Acquire(transaction, request, RowLockUse.Queue);
+    public static Task? QueueFor(this Transaction transaction, RowLockRequest request)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            Task? wait = transaction.Engine.Locks.AcquireRow(transaction, request.Key, request.Mode, RowLockUse.Queue);
+            transaction.Waiting?.IsTentative = request.IsTentative;
+            return wait;
+        }
+    }
 
     /// <summary>Says who is in the way of a queued request. Null when the transaction has got the lock.</summary>
-    public static LockConflict? ConflictOf(this Transaction transaction, RowLockRequest request) =>
-        (Acquire(transaction, request, RowLockUse.Report) as Task<LockConflict>)?.Result;
+    public static LockConflict? ConflictOf(this Transaction transaction, RowLockRequest request)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            Task? report = transaction.Engine.Locks.AcquireRow(transaction, request.Key, request.Mode, RowLockUse.Report);
+            return (report as Task<LockConflict>)?.Result;
+        }
+    }
 
     /// <summary>After a wait: true, once, when a holder has deleted the row and committed.</summary>
     public static bool TakeDeletion(this Transaction transaction, RowLockRequest request) => transaction.TakeDeletedMeanwhile(request.Key);
@@ -180,14 +194,6 @@ public static class RemoteLocking
         target.WriteUInt64(key.Index);
         target.WriteUInt64(key.Hash);
         target.WriteInt64((long)mode);
-    }
-
-    private static Task? Acquire(Transaction transaction, RowLockRequest request, RowLockUse use)
-    {
-        lock (transaction.Engine.Gate)
-        {
-            return transaction.Engine.Locks.AcquireRow(transaction, request.Key, request.Mode, use);
-        }
     }
 
     private sealed class RowLockCursor(Transaction holder) : IndexCursor

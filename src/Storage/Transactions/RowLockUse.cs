@@ -19,6 +19,9 @@ public enum RowLockUse : byte
 /// <summary>A request for the lock of a row (index 0) or of a unique key. It means the same in every process.</summary>
 public readonly record struct RowLockRequest(uint SpaceId, uint IndexId, ulong Hash, RowLockMode Mode)
 {
+    /// <summary>The waiter only learns whether the holder has ended, and soon gives up. Such a wait is part of no deadlock.</summary>
+    public bool IsTentative { get; init; }
+
     internal LockKey Key => new(SpaceId, IndexId, Hash);
 }
 

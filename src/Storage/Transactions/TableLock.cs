@@ -83,6 +83,9 @@ internal sealed class LockWait(Transaction transaction, LockKey row, TableLock? 
     /// <summary>See <see cref="RowLockUse.Pass"/>.</summary>
     public bool OnlyPasses { get; init; }
 
+    /// <summary>See <see cref="RowLockRequest.IsTentative"/>.</summary>
+    public bool IsTentative { get; set; }
+
     /// <summary>A watch ignores holders with a higher <see cref="Transaction.HolderSequence"/>.</summary>
     public long NewestHolder { get; init; } = long.MaxValue;
 

@@ -89,6 +89,35 @@ public sealed class DirectWaitTests
         await atHome.WaitAsync(Patience);
     }
 
+    /// <summary>The session waits for up to a second, because the block may have ended at another replicaset.</summary>
+    [Fact]
+    public async Task A_session_that_skips_locked_rows_is_no_member_of_a_cycle()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank, East);
+        Assert.True(await block.TryRunAsync(Table, East, part =>
+        {
+            part.NoteEndElsewhere();
+            return default;
+        }));
+        using Transaction session = Begin(bank);
+        using IShardedTransaction rows = await BeginAsync(bank, session);
+        long other = KeyAt(0, after: East);
+        TestTables.Done(rows.Insert(Table, TestTables.Tuple(other, 0)));
+        await rows.BeginStatementAsync([new ShardAccess(Table, default, NeedsView: true)], readsHome: false, CancellationToken.None);
+        Database east = bank.Places["east"].Database;
+        Task<WriteOutcome> skipping = Task.Run(
+            () => rows.LockFound(Table, TestTables.Tuple(East), RowLockMode.Update, waits: false, out _).Outcome);
+        await Poll.UntilAsync(() => east.UnnamedBlockers().Count > 0 || skipping.IsCompleted, pauseMs: 1);
+        Assert.Empty(east.DirectWaits());
+
+        Task<bool> waiting = LockAsync(block, other);
+
+        Assert.Equal(WriteOutcome.MustWait, await skipping);
+        rows.Dispose();
+        Assert.True(await waiting);
+    }
+
     [Fact]
     public async Task A_waiter_that_is_in_the_way_of_a_claim_is_left_to_the_home()
     {
@@ -132,8 +161,8 @@ public sealed class DirectWaitTests
         Assert.Empty(search.VictimsAmong("east", Stood, east));
     }
 
-    private static long KeyAt(int place) =>
-        Enumerable.Range(1, 100).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == place);
+    private static long KeyAt(int place, long after = 0) =>
+        Enumerable.Range(1, 100).First(key => key > after && BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == place);
 
     private static Task<SpreadBank> StartAsync() => SpreadBank.StartAsync(seed: 1, isReplicated: false, TimeSpan.FromSeconds(2));
 
