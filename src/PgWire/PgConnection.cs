@@ -181,7 +181,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
 
         void Expire()
         {
-            if (!(mayBeDirect && service.Options.RelaysKeepIdleTime()))
+            if (!(mayBeDirect && service.Options.AreRelaysCurrent()))
             {
                 Terminate(reason);
             }
@@ -329,7 +329,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         service.TakeSlot(this);
         OpenSession(startup);
         Greet();
-        _notes = Kind == RelayKind.Plain ? null : new SessionNotes(_session!, CancelKeyOf(_session!.ProcessId, CancelSecret));
+        _notes = Kind == RelayKind.Plain ? null : NewNotes(CancelKeyOf(_session!.ProcessId, CancelSecret));
     }
 
     /// <summary>For a relayed connection, only the instance that relays it knows how the client is connected.</summary>

@@ -62,6 +62,6 @@ public sealed record PgWireOptions
     /// <summary>Takes statements of one bucket to the replicaset that has it; null: sessions run all their statements.</summary>
     public DirectStatements? Direct { get; init; }
 
-    /// <summary>True when every instance that gets a session's notes keeps its idle time. Release 0.2.0 does not.</summary>
-    public Func<bool> RelaysKeepIdleTime { get; init; } = () => false;
+    /// <summary>False while an instance that gets a session's notes may run 0.2.0, which does not keep its idle time.</summary>
+    public Func<bool> AreRelaysCurrent { get; init; } = () => false;
 }

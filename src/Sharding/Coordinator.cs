@@ -196,7 +196,9 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
     public Task SampleAsync(uint spaceId, CancellationToken cancel) => samples.AskAsync(spaceId, isForced: true, cancel);
 
     /// <inheritdoc/>
-    public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => [.. accesses.SelectMany(access => Maps.Newest(home, access.Table).OwnersOf(access)).Distinct()];
+    public IReadOnlyCollection<string> PlacesOf(Transaction? home, IReadOnlyList<ShardAccess> accesses) => [.. accesses
+        .SelectMany(access => (home is null ? Maps.FindNow(Database, access.Table.SpaceId) : Maps.Newest(home, access.Table))?.OwnersOf(access) ?? [Home])
+        .Distinct()];
 
     /// <inheritdoc/>
     public IReadOnlyList<long> TicketsAwaitedBy(Transaction home) => Locks.WaitOf(home)?.Holders ?? [];

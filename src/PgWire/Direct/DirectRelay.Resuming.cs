@@ -58,7 +58,6 @@ internal sealed partial class DirectRelay
 
             resuming = resumed;
 
-            // A statement that no longer fits the catalog would end the connection, and the client may have closed it for that reason.
             var statements = home.Messages.Statements.Where(known => !Client.Untold.IsGone(known.Key)).ToDictionary();
             return new Resumption(rest.CancelKey, rest.State, statements, [.. Client.Draws.Taken]).Write();
         }

@@ -254,6 +254,8 @@ internal sealed partial class DirectRelay(
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         while (resuming is { } session)
         {
+            // The client is not idle, although the last session was.
+            Idle.Restart(null);
             stepping.Release();
             await session.WaitAsync(cancel).ConfigureAwait(false);
             await stepping.WaitAsync(cancel).ConfigureAwait(false);

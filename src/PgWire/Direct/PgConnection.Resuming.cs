@@ -36,6 +36,8 @@ internal sealed partial class PgConnection
     /// <summary>True when the client is not to hear of this end.</summary>
     private bool IsLeftToResume(DbException reason) => ReferenceEquals(reason, _engineEnd) && _notes?.ResumableAt == _reader!.Consumed;
 
+    private SessionNotes NewNotes(byte[] cancelKey) => new(_session!, cancelKey) { AreRelaysCurrent = service.Options.AreRelaysCurrent };
+
     /// <summary>In place of the log-in. The client gets no greeting.</summary>
     private async Task ResumeAsync(StartupPacket startup)
     {
@@ -51,7 +53,7 @@ internal sealed partial class PgConnection
             Resumption resumption = Resumption.Read(body.Span);
             service.TakeSlot(this);
             OpenSession(startup);
-            _notes = new SessionNotes(_session!, FormerCancelKey = resumption.CancelKey);
+            _notes = NewNotes(FormerCancelKey = resumption.CancelKey);
             resumption.ApplyTo(_session!);
         }
         catch (DbException refused)

@@ -19,9 +19,6 @@ internal sealed class SessionNotes
 {
     public const byte Type = (byte)'y';
 
-    /// <summary>Further prepared statements run at the home: the other instance keeps the texts, and counts them in nobody's memory.</summary>
-    private const int MostStatements = 512, MostCharacters = 2 << 20;
-
     /// <summary>A home of 0.2.0 sends an LSN and so many bytes for each range. They are not used.</summary>
     private const int LentRangeBytes = 24;
 
@@ -29,26 +26,24 @@ internal sealed class SessionNotes
 
     private readonly ISqlSession session;
     private readonly byte[] cancelKey;
-    private readonly HashSet<string> changed = new(StringComparer.Ordinal);
-
-    /// <summary>The statements that the other instance has, with the lengths of their names and texts.</summary>
-    private readonly Dictionary<string, int> told = new(StringComparer.Ordinal);
-
+    private readonly ToldStatements statements = new();
     private readonly long key = NewKey();
     private volatile TaskCompletionSource cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SessionProfile? toldProfile;
     private byte[]? toldCancelKey;
     private SessionState toldState;
-    private int toldCharacters;
 
     /// <summary>Made before the session has prepared anything.</summary>
     public SessionNotes(ISqlSession session, byte[] cancelKey)
     {
         (this.session, this.cancelKey) = (session, cancelKey);
         session.Handover?.Key = key;
-        session.Handover?.WatchStatements(NoteChange);
+        session.Handover?.WatchStatements(statements.NoteChange);
         session.Handover?.WatchCancels(_ => cancelled.TrySetResult());
     }
+
+    /// <summary>False while an instance may run 0.2.0, which would drop the isolation level from the BEGIN of a direct block.</summary>
+    public Func<bool> AreRelaysCurrent { get; init; } = () => true;
 
     /// <summary>Completes when <see cref="WriteCancel"/> has something to write.</summary>
     public Task Cancelled => cancelled.Task;
@@ -156,12 +151,16 @@ internal sealed class SessionNotes
         writer.Int64(key);
 
         // a notification would reach the client in the middle of a block
-        writer.Byte((byte)(session.NotificationsArrive is null ? 1 : 0));
+        writer.Byte((byte)(session.NotificationsArrive is null && AreRelaysCurrent() ? 1 : 0));
         WriteBytes(writer, profile?.Bytes, toldProfile?.Bytes);
         writer.Int16(0);
-        WriteStatements(writer, profile);
+        if (profile is not null)
+        {
+            statements.Update(session.Handover!, !ReferenceEquals(profile, toldProfile), writer);
+        }
 
-        SessionState? state = session.Handover?.StateWith(told.Count);
+        EndStatements(writer);
+        SessionState? state = session.Handover?.StateWith(statements.Count);
         SessionState now = state ?? toldState;
         writer.Byte((byte)(state is null ? 0 : 1));
         WriteBytes(writer, cancelKey, toldCancelKey);
@@ -169,47 +168,5 @@ internal sealed class SessionNotes
         WriteBytes(writer, now.Drawn, toldState.Drawn);
         writer.End();
         (toldProfile, toldCancelKey, toldState, ResumableAt) = (profile, cancelKey, now, state is null ? null : read);
-    }
-
-    /// <summary>No note is written during a transaction, so a name that comes and goes in it must leave nothing behind.</summary>
-    private void NoteChange(string name, bool exists) => _ = exists || told.ContainsKey(name) ? changed.Add(name) : changed.Remove(name);
-
-    private void WriteStatements(FrameWriter writer, SessionProfile? profile)
-    {
-        if (!ReferenceEquals(profile, toldProfile))
-        {
-            // their literals may mean something else now
-            changed.UnionWith(told.Keys);
-        }
-
-        if (profile is null)
-        {
-            // What has to be taken back waits for a profile.
-            changed.RemoveWhere(name => !told.ContainsKey(name));
-        }
-        else
-        {
-            foreach (string name in changed)
-            {
-                bool wasTold = told.Remove(name, out int length);
-                toldCharacters -= length;
-                StatementText? text = told.Count < MostStatements && toldCharacters + name.Length < MostCharacters
-                    ? session.Handover!.TextOf(name)
-                    : null;
-                if (text is not null)
-                {
-                    toldCharacters += told[name] = name.Length + text.Text.Sql.Length;
-                }
-
-                if (text is not null || wasTold)
-                {
-                    WriteStatement(writer, name, text);
-                }
-            }
-
-            changed.Clear();
-        }
-
-        EndStatements(writer);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         {
             Gate = here.Gate,
             TraceRatio = here.Config.TraceRatio,
-            RelaysKeepIdleTime = member.AllKnowClusterRestores,
+            AreRelaysCurrent = member.AllKnowClusterRestores,
         },
         here.Time, here.Loggers.CreateLogger("PgProto"));
 

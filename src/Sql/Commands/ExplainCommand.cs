@@ -33,7 +33,7 @@ internal sealed class ExplainCommand(
 
         if (explain.Target is ExecuteStatement execute && (execute.Arguments.Count > 0 || explain.Has("analyze")))
         {
-            parameters = prepared.ArgumentsOf(execute);
+            parameters = await prepared.ArgumentsOfAsync(execute).ConfigureAwait(false);
         }
 
         SqlType?[] declared = planned.Declared.Length > 0 ? planned.Declared : new SqlType?[planned.Statement.ParameterCount];
@@ -88,8 +88,8 @@ internal sealed class ExplainCommand(
             transaction.Catalog.Catalog, fragment.Sql, [.. fragment.Parameters.Select(parameter => parameter.Type)],
             fragment.Brought, fragment.Exchanged),
         scans => SpreadAccesses.Of(scans, parameters) is { } accesses
-            ? (shards.PlacesOf(transaction.Ensure(), accesses).Count,
-                shards.PlacesOf(transaction.Ensure(), accesses.ConvertAll(access => access with { Bucket = SpreadTable.AllBuckets })).Count)
+            ? (shards.PlacesOf(null, accesses).Count,
+                shards.PlacesOf(null, accesses.ConvertAll(access => access with { Bucket = SpreadTable.AllBuckets })).Count)
             : null);
 
     /// <summary>What the statement read at each replicaset, when there was more than one to ask.</summary>

@@ -19,8 +19,9 @@ public interface IShards : ISpreadAccess, ISpreadSizes
     /// <summary>Counts and samples a table that has too few rows at the home. It leaves out owners that are away.</summary>
     Task SampleAsync(uint spaceId, CancellationToken cancel);
 
-    /// <summary>Replicasets that a statement would ask, by the newest maps; for EXPLAIN.</summary>
-    IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses);
+    /// <summary>Replicasets that a statement would ask, by the newest maps.</summary>
+    /// <param name="home">Null for the committed maps, which then are read outside any transaction of a session.</param>
+    IReadOnlyCollection<string> PlacesOf(Transaction? home, IReadOnlyList<ShardAccess> accesses);
 
     /// <summary>
     /// Gives a new, empty table its places, if it is placed or of another tier than the home's. The transaction that makes it holds

@@ -208,10 +208,10 @@ internal static class CommandTable
         return on.Ddl.Tables.CreateAsAsync(body.Into!, select.Query with { Body = body with { Into = null } });
     }
 
-    private static ValueTask<string> CreateAsExecuteAsync(SessionCommands on, CreateTableStatement create)
+    private static async ValueTask<string> CreateAsExecuteAsync(SessionCommands on, CreateTableStatement create)
     {
-        (QueryStatement select, SqlType?[] types, Datum[] values) = on.Prepared.QueryOf(create.AsExecute!);
-        return on.Ddl.Tables.CreateAsAsync(create, select.Query, null, values, types);
+        (QueryStatement select, SqlType?[] types, Datum[] values) = await on.Prepared.QueryOfAsync(create.AsExecute!).ConfigureAwait(false);
+        return await on.Ddl.Tables.CreateAsAsync(create, select.Query, null, values, types).ConfigureAwait(false);
     }
 
     private static void CreateTrigger(DdlContext context, CreateTriggerStatement create)

@@ -53,6 +53,10 @@ public sealed class ShardedUpgradeTests
             await bank.GoOnAsync(50);
             await CheckLocksAsync();
             await InsertNumbersAsync(cluster, isUpgraded: false);
+            await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+            await DirectCluster.RunAsync(client, "SET default_transaction_isolation = 'repeatable read'");
+            await DirectCluster.RunAsync(client, "BEGIN ISOLATION LEVEL READ COMMITTED");
+            Assert.Equal("read committed", await DirectCluster.RunAsync(client, "SHOW transaction_isolation"));
         }
 
         async Task CheckLocksAsync()

@@ -18,5 +18,5 @@ internal interface IPreparedStatements
     PlannedStatement TargetOf(ExecuteStatement execute);
 
     /// <summary>Evaluates the arguments to the types of the statement's parameters.</summary>
-    Datum[] ArgumentsOf(ExecuteStatement execute);
+    ValueTask<Datum[]> ArgumentsOfAsync(ExecuteStatement execute);
 }

@@ -89,6 +89,8 @@ public sealed class DirectHandover
         }
     }
 
+    public bool HasStatement(string name) => core.Statements.Contains(name);
+
     /// <summary>Null when there is no such prepared statement, or another session could not make the same of its text.</summary>
     public StatementText? TextOf(string statementName)
     {
@@ -253,6 +255,11 @@ public sealed class DirectHandover
         {
             // The unnamed statement would have failed at its next use, and usually has none.
             core.Statements.Remove(name);
+        }
+        catch (DbException failure)
+        {
+            // Its table may be gone, or be found only under the SET LOCAL of a transaction.
+            core.Statements.Put(Failed(name, text, failure, (text, ToldTypes.OnlyShape)));
         }
     }
 }

@@ -75,7 +75,7 @@ internal sealed class RoutineHost(
         string source = declare.Variables!.Source;
         if (named.Query is ExecuteStatement execute)
         {
-            (QueryStatement query, SqlType?[] types, Datum[] values) = commands.Value.Prepared.QueryOf(execute);
+            (QueryStatement query, SqlType?[] types, Datum[] values) = Wait(commands.Value.Prepared.QueryOfAsync(execute));
             Wait(commands.Value.Cursors.DeclareAsync(named with { Query = query }, source, types, values));
         }
         else

@@ -73,7 +73,9 @@ internal sealed class PreparedStatements(
             {
                 // Definitions have changed since the description. Bind decides whether the result still fits.
                 statements.Remove(name);
-                again = Prepare(name, new DirectText(text.Sql, told.ParameterOids));
+                again = ReferenceEquals(told, ToldTypes.OnlyShape)
+                    ? throw ResultColumn.TypeChanged()
+                    : Prepare(name, new DirectText(text.Sql, told.ParameterOids));
                 again.Columns = ToldColumns(again.Columns, told);
             }
 
@@ -112,7 +114,8 @@ internal sealed class PreparedStatements(
         await spread.FixMomentAsync().ConfigureAwait(false);
         Revalidate(WithCurrentTypes(prepared), []);
         prepared.Runs++;
-        return await runner.CollectAsync(prepared.Planned, ArgumentsOf(execute)).ConfigureAwait(false);
+        Datum[] arguments = await ArgumentsOfAsync(execute).ConfigureAwait(false);
+        return await runner.CollectAsync(prepared.Planned, arguments).ConfigureAwait(false);
     }
 
     public string Deallocate(string name) => statements.Remove(name) ? "DEALLOCATE" : throw Missing(name);
@@ -120,13 +123,17 @@ internal sealed class PreparedStatements(
     public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute).Planned;
 
     /// <summary>The query that EXECUTE stands for inside another statement, with its arguments; 42809 for other statements.</summary>
-    public (QueryStatement Query, SqlType?[] Types, Datum[] Values) QueryOf(ExecuteStatement execute) =>
+    public async ValueTask<(QueryStatement Query, SqlType?[] Types, Datum[] Values)> QueryOfAsync(ExecuteStatement execute) =>
         WithCurrentTypes(Find(execute)) is { Planned.Statement: QueryStatement select } prepared
-            ? (select, [.. prepared.ParameterTypes], ArgumentsOf(execute))
+            ? (select, [.. prepared.ParameterTypes], await ArgumentsOfAsync(execute).ConfigureAwait(false))
             : throw new DbException(SqlStates.WrongObjectType, "prepared statement is not a SELECT");
 
-    public Datum[] ArgumentsOf(ExecuteStatement execute) =>
-        Arguments(execute.Arguments, Find(execute).ParameterTypes, $"prepared statement \"{execute.Name}\"");
+    /// <summary>An argument may call a function, which reads in the transaction's snapshot.</summary>
+    public async ValueTask<Datum[]> ArgumentsOfAsync(ExecuteStatement execute)
+    {
+        await spread.FixMomentAsync().ConfigureAwait(false);
+        return Arguments(execute.Arguments, Find(execute).ParameterTypes, $"prepared statement \"{execute.Name}\"");
+    }
 
     /// <summary>Updates the user-defined types of the parameters: an enum may have gained a label.</summary>
     public PreparedStatement WithCurrentTypes(PreparedStatement prepared)

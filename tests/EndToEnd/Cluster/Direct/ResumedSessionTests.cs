@@ -46,13 +46,12 @@ public sealed class ResumedSessionTests
             });
         }
 
-        // Nor has this session heard that its statement is closed, and no session could prepare that again.
+        // No session can prepare this statement again.
         await using NpgsqlConnection closing = await cluster[owner].OpenAsync();
         await RunAsync(closing, "CREATE TABLE dropped (id int PRIMARY KEY)");
         await using var outdated = new NpgsqlCommand("SELECT count(*) FROM dropped", closing);
         await outdated.PrepareAsync();
         await RunAsync(closing, "DROP TABLE dropped");
-        await outdated.UnprepareAsync();
 
         NpgsqlConnection[] ending = await Task.WhenAll(Unmovable.Select(_ => cluster[owner].OpenAsync()));
         await Task.WhenAll(ending.Zip(Unmovable, RunAsync));
@@ -74,6 +73,7 @@ public sealed class ResumedSessionTests
         }
 
         Assert.Equal(1L, await RunAsync(closing, "SELECT count(*) FROM pg_class WHERE relname = 'sample'"));
+        Assert.Equal("42P01", (await Assert.ThrowsAsync<PostgresException>(() => outdated.ExecuteScalarAsync())).SqlState);
         foreach (NpgsqlConnection client in ending)
         {
             await Assert.ThrowsAnyAsync<NpgsqlException>(() => RunAsync(client, "SELECT 1"));

@@ -39,7 +39,7 @@ internal sealed class HomeShards(Database database) : IShards
 
     public Task SampleAsync(uint spaceId, CancellationToken cancel) => Task.CompletedTask;
 
-    public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => ["home"];
+    public IReadOnlyCollection<string> PlacesOf(Transaction? home, IReadOnlyList<ShardAccess> accesses) => ["home"];
 
     /// <summary>The table gets no map, so it stays at the home.</summary>
     public bool TryPlace(Transaction home, SpreadTable table) => true;
