@@ -132,8 +132,9 @@ internal sealed class StatementViews(ICoordinator coordinator, Transaction local
             places.Enter(place).BeginStatement(Statement.Number, places.KeepsViews, Statement.Cancel);
         }
 
+        // A branch without the declared view has replaced a lost one, perhaps in a function.
         return !needsView || place.HasView ? place
-            : place.IsLost || (known is not null && known != place) ? throw Owner.Away(owner, null)
+            : place.IsLost || Statement.Reach.Values.Any(table => table.Owners.Contains(owner)) ? throw Owner.Away(owner, null)
             : throw new DbException(SqlStates.InternalError, $"a statement reads from replicaset {owner} without having declared it");
     }
 

@@ -38,7 +38,7 @@ internal sealed class FragmentRunner(
         try
         {
             work.Enter();
-            return Start(transaction, asked, PlanOf(asked, catalog), work, cancel);
+            return Start(transaction, asked, PlanOf(asked, catalog, transaction.Schema), work, cancel);
         }
         catch
         {
@@ -53,7 +53,7 @@ internal sealed class FragmentRunner(
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     public PlanNode PlanFragment(
         CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought,
-        IReadOnlyList<ExchangedRelation> exchanged)
+        IReadOnlyList<ExchangedRelation> exchanged, Func<TableDef, IReadOnlyList<TableIndex>>? indexes = null)
     {
         var options = new BindOptions
         {
@@ -63,7 +63,7 @@ internal sealed class FragmentRunner(
         };
         var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(FragmentSettings.Of(sql)), types, options);
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
-            ? new Planner(space => database.Statistics(space).Rows) { Statistics = statisticsOf }.Plan(bound)
+            ? new Planner(space => database.Statistics(space).Rows) { Statistics = statisticsOf, Indexes = indexes }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");
     }
 
@@ -91,7 +91,7 @@ internal sealed class FragmentRunner(
         return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context, work);
     }
 
-    private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
+    private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog, DatabaseSchema seen)
     {
         string key = $"{asked.Sql}\u0002{string.Join(',', asked.Types.Select(type => type.Oid))}";
         foreach (BroughtRows rows in asked.Brought)
@@ -106,7 +106,7 @@ internal sealed class FragmentRunner(
         }
 
         SqlStripe counts = options.Counters.For(0);
-        if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog))
+        if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog) && kept.Indexes.AreIn(seen))
         {
             counts.Count(SqlEvent.FragmentFound);
             return kept.Plan;
@@ -114,9 +114,10 @@ internal sealed class FragmentRunner(
 
         counts.Count(kept is null ? SqlEvent.FragmentMissed : SqlEvent.FragmentStale);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
+        var indexes = new ViewedIndexes(seen);
         ExecutablePlan plan = ExecutablePlan.Compile(
-            PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged));
-        if (!budget.TryAdmit(this, key, GC.GetAllocatedBytesForCurrentThread() - allocated))
+            PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged, indexes.Of));
+        if (indexes.LacksSome || !budget.TryAdmit(this, key, GC.GetAllocatedBytesForCurrentThread() - allocated))
         {
             return plan;
         }
@@ -127,7 +128,7 @@ internal sealed class FragmentRunner(
         }
 
         counts.Count(SqlEvent.FragmentAdded);
-        var made = new FragmentPlan(catalog, plan);
+        var made = new FragmentPlan(catalog, plan, indexes);
         if (!fragments.TryAdd(key, made))
         {
             counts.Count(SqlEvent.FragmentEvicted);
@@ -137,7 +138,7 @@ internal sealed class FragmentRunner(
         return plan;
     }
 
-    private sealed record FragmentPlan(CatalogState Catalog, ExecutablePlan Plan);
+    private sealed record FragmentPlan(CatalogState Catalog, ExecutablePlan Plan, ViewedIndexes Indexes);
 
     private sealed class FragmentCursor(RowSource rows, SqlType[] types, ExecutionContext context, FragmentWork work) : IndexCursor
     {

@@ -179,4 +179,49 @@ public sealed class FragmentGuardTests
         Assert.StartsWith("(", await twins.RunAsync(sql), StringComparison.Ordinal);
         Assert.Contains("\"r29\"", await twins.Spread.LinesAsync("explain (costs off) " + sql), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("isolation level repeatable read")]
+    [InlineData("read only")]
+    public async Task Explaining_fragments_leaves_the_transaction_usable(string mode)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync($"begin {mode}");
+
+        Assert.Contains("WHOLE STORAGE", await twins.Spread.RunAsync("explain (raw) select count(*) from t"), StringComparison.Ordinal);
+
+        Assert.Equal("(1200)", await twins.Spread.RunAsync("select count(*) from t"));
+    }
+
+    [Fact]
+    public async Task A_statement_whose_function_has_replaced_a_lost_branch_can_be_repeated()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("""
+            create function tried() returns bigint language plpgsql as $$ begin
+                begin perform count(*) from p; exception when connection_failure then null; end;
+                return (select count(*) from p);
+            end $$
+            """);
+        int views = 0;
+        twins.Places.FateOf = (owner, call) =>
+            (owner, call) == ("owner1", "statement") && Interlocked.Increment(ref views) == 2 ? Sharding.Fate.IsLost : Sharding.Fate.Arrives;
+
+        string outcome = await SpreadTwins.OutcomeAsync(twins.Spread, "select tried() union all select count(*) from t");
+
+        Assert.StartsWith(Core.SqlStates.ConnectionFailure, outcome, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("create table c as execute q(nextval('s'))")]
+    [InlineData("explain execute q(nextval('s'))")]
+    public async Task An_argument_of_EXECUTE_is_computed_in_the_snapshot_of_all_replicasets(string sql)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync("create sequence s; prepare q (bigint) as select * from t where id > $1");
+
+        await twins.Spread.RunAsync($"begin isolation level repeatable read; {sql}");
+
+        Assert.Equal("(1200)", await twins.Spread.RunAsync("select count(*) from t"));
+    }
 }

@@ -82,6 +82,32 @@ public sealed partial class IndexUseTests
         Assert.StartsWith(start, await twins.RunAsync(sql), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("read committed")]
+    [InlineData("repeatable read")]
+    public async Task A_fragment_does_not_use_an_index_that_is_newer_than_its_view(string isolation)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await using var builder = new Execution.SqlClient(twins.Places.Bench.Session());
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously), built = new();
+        twins.Places.Silence = call => call == "run" ? PauseAsync() : Task.CompletedTask;
+        Task<string> query = Task.Run(() => twins.Spread.RunAsync(
+            $"begin isolation level {isolation}; select count(*) from t where a between 1 and 30"));
+        await asked.Task;
+
+        await builder.RunAsync("create index on t (a)");
+        await Task.WhenAll(twins.Places.Owners.Keys.Select(twins.Places.CopyGlobalAsync));
+        built.SetResult();
+
+        Assert.Equal("(30)", await query);
+
+        Task PauseAsync()
+        {
+            asked.TrySetResult();
+            return built.Task;
+        }
+    }
+
     [GeneratedRegex(@"actual time=\S+ rows=(\d+)")]
     private static partial Regex Rows();
 
