@@ -5,7 +5,7 @@ using Picodata.Storage;
 namespace Picodata.Sql.Commands;
 
 /// <summary>Extends a session's transaction to the other replicasets that hold rows of its tables.</summary>
-internal interface ISpreadStatements
+internal interface ISpreadStatements : ISpreadTables
 {
     /// <summary>Runs the home's own part of a distributed plan.</summary>
     ILocalFragments Fragments { get; }

@@ -503,7 +503,7 @@ internal sealed partial class AlterTable
             CheckConversion(old, change, type);
             dropped = DropIndexesForType(old, type);
             ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
-            if (old.GeneratedText is not null)
+            if (old.GeneratedText is not null && !(change.Using is null && ColumnTypes.IsWider(old, type, modifier)))
             {
                 TableRewrite.Fill(context, table, ordinal, CodeOwner.Of(table));
                 Reload();

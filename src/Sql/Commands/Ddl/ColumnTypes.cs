@@ -33,18 +33,24 @@ internal static class ColumnTypes
     public static bool KeepsValues(DdlContext context, TableDef table, int ordinal, SqlType type, int modifier)
     {
         ColumnDef old = table.Columns[ordinal];
-        bool isAlike = type == old.Type || (type.IsString && old.Type.IsString) || (type.Kind == DatumKind.Double && old.Type.Kind == DatumKind.Double);
-        if (!isAlike || CastTable.Find(old.Type, type, CastContext.Assignment) is not { } cast)
+        if (!AreAlike(old.Type, type) || CastTable.Find(old.Type, type, CastContext.Assignment) is not { } cast)
         {
             return false;
         }
 
-        bool isLonger = type == SqlType.Varchar && old.TypeModifier >= 0 && modifier >= old.TypeModifier;
-        return (cast.Apply is null && (modifier < 0 || isLonger)) || All(context, table, ordinal, value =>
+        return IsWider(old, type, modifier) || All(context, table, ordinal, value =>
             value.IsNull || Text(value) == Text(CastTable.ApplyModifier(type, modifier, cast.Convert(value, context.Evaluation), isExplicit: false)));
 
         string Text(Datum value) => TypeCodec.For(old.Type).ToText(value, TypeContext.Default);
     }
+
+    /// <summary>True when another type holds every value of a column as it is.</summary>
+    public static bool IsWider(ColumnDef old, SqlType type, int modifier) =>
+        AreAlike(old.Type, type) && CastTable.Find(old.Type, type, CastContext.Assignment) is { Apply: null }
+        && (modifier < 0 || (type == SqlType.Varchar && old.TypeModifier >= 0 && modifier >= old.TypeModifier));
+
+    private static bool AreAlike(SqlType old, SqlType type) =>
+        type == old || (type.IsString && old.IsString) || (type.Kind == DatumKind.Double && old.Kind == DatumKind.Double);
 
     /// <summary>Gives an integer column another width. Rows and indexes stay. A column with values that do not fit is bigint.</summary>
     public static void ChangeWidth(DdlContext context, TableDef table, int ordinal, SqlType type)

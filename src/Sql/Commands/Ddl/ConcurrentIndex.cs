@@ -114,15 +114,15 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         : table.PartitionKey is not null || table.IsInRoot ? "on a partitioned table"
         : !needsTree ? null
         : !context.MembersKnow(ClusterFeature.ConcurrentIndexes) ? "while an instance runs an older version"
-        : HasNoRoomForNulls() ? "for an expression index with NULLS NOT DISTINCT"
+        : HasNoRoomForNulls(definition) ? "for computed keys with NULLS NOT DISTINCT"
         : !context.IsSpread(table) && !context.MustLeaveHome(table) ? null
         : statement.IsUnique && table.RoutingKey.Except(definition.Keys.Select(key => key.Ordinal)).Any()
             ? "for a unique index without the distribution key"
             : null;
 
     /// <summary>The unfilled keys of all older rows would be duplicates.</summary>
-    private bool HasNoRoomForNulls() =>
-        statement is { IsUnique: true, Where: null, Clauses.NullsAreEqual: true } && statement.Items.Any(item => item.Column is null);
+    private bool HasNoRoomForNulls(IndexDefinition definition) =>
+        statement is { IsUnique: true, Where: null, Clauses.NullsAreEqual: true } && definition.Keys.Any(key => key.HasField);
 
     private void BuildDraft(ReadOnlyMemory<byte> row)
     {

@@ -19,7 +19,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class SpreadStatements(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
-    StatementThreads threads, StatementLimits limits, DirectAdmission? direct) : ISpreadStatements, ISpreadTables
+    StatementThreads threads, StatementLimits limits, DirectAdmission? direct) : ISpreadStatements
 {
     /// <summary>What a statement does with those of its tables that are spread for its transaction.</summary>
     private delegate (List<ShardAccess> Accesses, bool ReadsOthers) Accesses(SpreadTable[] spread);

@@ -331,6 +331,19 @@ public sealed class ConcurrentIndexTests
         await Sessions.FailsAsync(client, "insert into t values (1, 5)", SqlStates.UniqueViolation);
     }
 
+    [Theory]
+    [InlineData("int[]", "array[k]")]
+    [InlineData("jsonb", "to_jsonb(k)")]
+    public async Task A_key_that_is_not_filled_yet_is_no_equal_NULL(string type, string value)
+    {
+        await using Sessions s = await OpenAsync();
+        await s.A.RunAsync($"create table u (k int primary key, x {type}); insert into u select k, {value} from t");
+
+        await s.A.RunAsync("create unique index concurrently on u (x) nulls not distinct");
+
+        await Sessions.FailsAsync(s.A, "insert into u select -k, x from u", SqlStates.UniqueViolation);
+    }
+
     private static async Task<Sessions> OpenAsync(int replicasets = 1)
     {
         Sessions sessions = await Sessions.OpenAsync(replicasets);

@@ -53,6 +53,7 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t add z json default '{\"b\":1,\"a\":2}'; commit; alter table t alter z type jsonb")]
     [InlineData("alter table t add z timestamp default '2020-01-01'; set timezone = 'Asia/Tokyo'; alter table t alter z type timestamptz")]
     [InlineData("alter table t alter v type text using concat(v, bucket_id, tableoid::regclass, t)")]
+    [InlineData("alter table t add z text generated always as (v) stored, add unique (k, z); commit; alter table t alter z type varchar")]
     public async Task Rows_stay_at_their_replicasets(string change)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
@@ -186,6 +187,9 @@ public sealed class SchemaChangeTests
     [InlineData("create table pt3 partition of pt for values from (5000) to (6000)", "", 2)]
     [InlineData("create table pt3 partition of pt for values from (600) to (700)", "23514", 2)]
     [InlineData("alter table pt1 add check (a >= 0), add unique (k, id, a)", "", 2)]
+    [InlineData("alter table c add z int; alter table pt detach partition pt1", "", 2)]
+    [InlineData("create index on pt (a); create index on c (r, k); alter table pt detach partition pt2", "23503", 2)]
+    [InlineData("create index on pt (id); create table pt3 partition of pt for values from (5000) to (6000)", "", 2)]
     [InlineData("truncate pt1", "", 1)]
     [InlineData("drop table pt1", "", 1)]
     public async Task A_change_of_partitions_brings_no_rows_to_the_home(string change, string state, int fullPartitions)
@@ -199,14 +203,18 @@ public sealed class SchemaChangeTests
             insert into pt select g % 100, g, g from generate_series(0, 1199) g;
             insert into loose select k, id + 2000, a from pt
             """);
+        await twins.RunAsync(!change.Contains(" c ", StringComparison.Ordinal) ? "" : """
+            create table c (id int primary key, k int, r int, foreign key (k, r) references pt);
+            insert into c select id, k, id from pt2
+            """);
         await twins.SpreadAsync();
-        long before = twins.RowsAtHomeOf("pt1", "pt2", "loose"), first = twins.RowsAtHomeOf("pt1");
+        long before = twins.RowsAtHomeOf("pt1", "pt2", "loose", "c"), first = twins.RowsAtHomeOf("pt1");
 
         Assert.Equal(state, (await twins.RunAsync(change)).Split(' ')[0]);
 
         await twins.RunAsync("select tableoid::regclass::text, * from pt order by k, id");
         Assert.InRange(before, 1, 1400);
-        Assert.Equal(fullPartitions == 2 ? before : before - first, twins.RowsAtHomeOf("pt", "pt1", "pt2", "pt3", "loose"));
+        Assert.Equal(fullPartitions == 2 ? before : before - first, twins.RowsAtHomeOf("pt", "pt1", "pt2", "pt3", "loose", "c"));
     }
 
     [Fact]

@@ -103,7 +103,7 @@ internal static class PartitionContent
         {
             (this.context, this.owner, holders) = (context, owner, [.. sources.SelectMany(source => source.Table.Holders)]);
             Array.ForEach(holders, holder => context.Writer.LockTable(holder.SpaceId, TableLockMode.Exclusive));
-            (ObjectName, TableDef)[] given = [.. sources.Select(source => (source.Name, Given(source, statement)))];
+            (ObjectName, TableDef)[] given = [.. sources.Select(source => (source.Name, Given(source.Table)))];
             Binder binder = context.BinderOfTexts(new BindOptions { GivenTables = given });
             bound = binder.Bind(statement);
             callsRoutines = binder.Uses.Called.Count > 0;
@@ -117,17 +117,9 @@ internal static class PartitionContent
         /// <summary>Brings the rows to the home where the other replicasets could not run the plan.</summary>
         public SpreadRows? OpenRows()
         {
-            bool usesIndexes = bound.Accesses.Any(access => access.Relation is TableDef { Partition: not null });
-            foreach (TableDef holder in holders)
+            if (callsRoutines)
             {
-                if (usesIndexes && RowsInPlace.IsAltered(context, holder))
-                {
-                    context.ReadRows(holder);
-                }
-                else if (callsRoutines)
-                {
-                    RowsInPlace.RequireWrites(context, holder);
-                }
+                Array.ForEach(holders, holder => RowsInPlace.RequireWrites(context, holder));
             }
 
             return RowsInPlace.Open(context, holders);
@@ -164,14 +156,13 @@ internal static class PartitionContent
             context.Reload();
         }
 
-        private TableDef Given(Source source, Statement statement) => source.Table.Partition is not null ? source.Table
-            : RowsInPlace.IsAltered(context, source.Table) && !ReferenceEquals((statement as InsertStatement)?.Table, source.Name)
-                ? ReachedTables.ByPrimaryKey(source.Table)
-                : ReachedTables.Unchecked(source.Table);
+        private static TableDef Given(TableDef table) => table.Partition is not null ? table : ReachedTables.Unchecked(table);
 
         private ExecutablePlan Plan(SpreadRows? spread)
         {
-            PlanNode plan = new Planner(context.Transaction.EstimateRows).Plan(bound);
+            // Other replicasets lack the indexes that this transaction has made.
+            var planner = new Planner(context.Transaction.EstimateRows) { Indexes = spread is null ? null : context.Spread!.IndexesOf };
+            PlanNode plan = planner.Plan(bound);
             return ExecutablePlan.Compile(
                 spread is null || callsRoutines ? plan : context.Spread!.Distribute(plan, bound, context.Catalog));
         }
