@@ -28,16 +28,17 @@ internal sealed class SystemCommands(
 
         foreach (ObjectName? table in vacuum.Tables.DefaultIfEmpty())
         {
-            Relation? relation = table is null ? null : transaction.Catalog.Catalog.GetRelation(table.Schema, table.Name, table.Position);
-            if (instance.Shards is { } shards)
+            CatalogSnapshot catalog = transaction.Catalog.Catalog;
+            Relation? named = table is null ? null : catalog.GetRelation(table.Schema, table.Name, table.Position);
+            TableDef[] tables = named is null ? [.. catalog.AllRelations.OfType<TableDef>()]
+                : named is TableDef own ? [.. catalog.Reached(own).Holders.Append(own).DistinctBy(holder => holder.Oid)]
+                : [];
+            foreach (TableDef sampled in tables)
             {
-                foreach (TableDef sampled in (relation is null ? transaction.Catalog.Catalog.AllRelations : [relation]).OfType<TableDef>())
-                {
-                    await shards.SampleAsync(sampled.SpaceId, runner.Token).ConfigureAwait(false);
-                }
+                await (instance.Shards?.SampleAsync(sampled.SpaceId, runner.Token) ?? Task.CompletedTask).ConfigureAwait(false);
             }
 
-            instance.Statistics.Discard(relation);
+            instance.Statistics.Discard([.. tables.Select(sampled => sampled.Oid)]);
         }
 
         return vacuum.IsVacuum ? "VACUUM" : "ANALYZE";

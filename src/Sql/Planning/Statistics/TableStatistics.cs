@@ -101,12 +101,11 @@ internal sealed class StatisticsCache(Database database, ISpreadSizes? shards, S
     }
 
     /// <summary>The next plan samples anew.</summary>
-    /// <param name="relation">Null for all tables.</param>
-    public void Discard(Relation? relation)
+    public void Discard(HashSet<uint> oids)
     {
         foreach ((TableDef table, TableStatistics statistics) in tables)
         {
-            if (relation is null || relation.Oid == table.Oid)
+            if (oids.Contains(table.Oid))
             {
                 statistics.Discard();
             }

@@ -82,7 +82,7 @@ internal sealed class StatementRights(
                 CheckWritable(access.Relation, plan.Tag);
                 if (plan.ClusterTable is { } table && engine.Options.ClusterRows is not null)
                 {
-                    CheckAlone(table, transaction.Storage!);
+                    CheckAlone(table, transaction.Ensure());
                 }
             }
 
@@ -168,7 +168,7 @@ internal sealed class StatementRights(
         foreach (RelationAccess access in plan.Bound.AllAccesses)
         {
             StandbySession.RequireHere(engine, access.Relation, !engine.Options.HoldsGlobalRowsOnly,
-                id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
+                id => transaction.Ensure().TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
         }
     }
 
