@@ -8,6 +8,7 @@ namespace Picodata.Backup;
 ///
 /// Y1 The newest backups stay, at least one, with all that they are built on, and all of the log from the oldest of them on: every moment since then can be
 ///    restored afterwards as before. Older ones stay without their log if they are pinned, or if the <see cref="RetentionRule"/> says so.
+///    A backup with commits that a failover has lost leads to no later moment, so the newest backup before it that does also stays.
 /// Y2 Nothing is removed before that oldest one was verified.
 /// Y3 The newest run of an archive keeps its last log: somebody may be writing it. In a bucket those are two runs, whose parts stay, too.
 /// Y4 Nothing of another cluster is touched, whatever its name: neither of one that shares the directories, nor of the one that this one goes on from. And a backup stays as long as another cluster goes on from it that has none of its own.
@@ -27,8 +28,9 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         var clusters = ShelfClusters.Read(files, shelf, shelved, archives);
         BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
         ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
+        Func<BackupManifest, bool> isContinued = ContinuedBy(archives, own.Uuid);
         (BackupManifest oldest, HashSet<string> kept) =
-            rule.Choose(backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now);
+            rule.Choose(backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now, isContinued);
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
             throw new BackupException($"{oldest.Name}, the oldest backup to keep, is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
@@ -41,10 +43,22 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             BackupShelf.Delete(files, Path.Combine(shelf, old.Name));
             removed(Path.Combine(shelf, old.Name));
         }
+        // Its LSNs were given again, to commits that a later backup may need.
+        if (!isContinued(oldest))
+            return;
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Lsn);
         foreach (string root in archives.Select(archive => ArchiveRun.RootOfParts(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogsOfParts(root, archives, oldest);
+    }
+
+    /// <summary>Tells the backups whose commits the logs of all replicasets have kept.</summary>
+    private Func<BackupManifest, bool> ContinuedBy(IReadOnlyList<string> archives, Guid cluster)
+    {
+        ArchiveIndex home = ArchiveIndex.Read(files, archives, cluster);
+        var parts = new Dictionary<Guid, ArchiveIndex>();
+        return backup => home.Keeps(backup.Place) && backup.Parts.All(part =>
+            (parts.GetValueOrDefault(part.Uuid) ?? (parts[part.Uuid] = ArchiveIndex.ReadPart(files, archives, cluster, part.Uuid))).Keeps(part.Place));
     }
 
     /// <summary>A replicaset without a part in the oldest backup keeps its whole log if it joined later, and nothing if it had left by then.</summary>
@@ -55,7 +69,11 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             if (!entry.IsDirectory || !Guid.TryParseExact(entry.Name, "D", out Guid replicaset))
                 continue;
             ArchiveIndex index = ArchiveIndex.ReadPart(files, archives, oldest.ClusterUuid, replicaset);
-            bool hasLeft = oldest is { Parts.Count: > 0, IsPartial: false } && index.Newest() is { } newest && index.EndOf(newest).Time < oldest.Moment;
+
+            // A backup without any parts tells nothing of a replicaset, unless it lists the instances and none of them has written its logs.
+            bool isAbsent = oldest.Parts.Count > 0
+                || (oldest.Instances.Count > 0 && !index.Logs.Any(log => oldest.Instances.Any(instance => instance.Uuid == log.Instance)));
+            bool hasLeft = isAbsent && !oldest.IsPartial && index.Newest() is { } newest && index.EndOf(newest).Time < oldest.Moment;
             if ((oldest.PartOf(replicaset)?.Lsn ?? (hasLeft ? index.End : null)) is { } neededAfter)
                 RemoveLogs(Path.Combine(root, entry.Name), index, neededAfter);
         }

@@ -15,14 +15,18 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
     /// </summary>
     /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
     /// <param name="pinned">Names of backups that stay in any case.</param>
+    /// <param name="isContinued">False for a backup with commits that a failover has lost. An older backup then stays too.</param>
     public (BackupManifest Oldest, HashSet<string> Kept) Choose(
-        IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now)
+        IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now, Func<BackupManifest, bool>? isContinued = null)
     {
-        BackupManifest[] all = [.. backups.OrderByDescending(one => one.Lsn).ThenByDescending(one => one.Name, StringComparer.Ordinal)];
+        // After a failover in an asynchronous tier, a later backup may have a lower LSN.
+        BackupManifest[] all = [.. backups.OrderByDescending(one => one.Place.Term).ThenByDescending(one => one.Lsn)
+            .ThenByDescending(one => one.Name, StringComparer.Ordinal)];
         BackupManifest[] whole = [.. all.Where(one => !one.IsPartial)];
         now = all[0].Moment < now ? all[0].Moment : now;
         int recent = Days == 0 ? 1 : Array.FindLastIndex(whole, one => (now - one.Moment).TotalDays < Days) + 2;
         BackupManifest oldest = (KeepsAll ? null : whole.Take(Math.Max(Count, recent)).LastOrDefault()) ?? all[^1];
+        oldest = whole.SkipWhile(one => !ReferenceEquals(one, oldest)).FirstOrDefault(isContinued ?? (_ => true)) ?? oldest;
         IEnumerable<BackupManifest> chosen =
             all.Take(Array.IndexOf(all, oldest) + 1).Concat(Firsts(Weeks, WeekOf)).Concat(Firsts(Months, MonthOf));
         HashSet<string> kept = [.. chosen.Select(one => one.Name), .. pinned];

@@ -284,6 +284,31 @@ public sealed class PointInTimeTests
         Assert.Contains("a version before 0.3.0", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message, StringComparison.Ordinal);
     }
 
+    /// <summary>As after a failover in an asynchronous tier, the newer backup has the lower LSN.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Pruning_keeps_the_newest_backup_and_its_logs_after_the_log_has_gone_back(int keep)
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        (ModelledDisk replica, long kept) = (history.Disk.AfterKill(), history.Database.LogLsn);
+        Fill(history, 40);
+        BackupManifest lost = history.BackUp();
+        ArchivedHistory.CopyFiles(history.Disk, replica, ArchivedHistory.Shelf);
+        await history.GoOnAsync(replica, kept);
+        history.Database.TakeBackupSecond(lost.Moment.ToUnixTimeSeconds() + 1);
+        BackupManifest newest = history.BackUp();
+        Fill(history, 10);
+        history.Ship(bytes: 10, fileBytes: 300);
+
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(keep), [history.Archive]);
+
+        Assert.True(newest.Lsn < lost.Lsn);
+        Assert.Equal(newest.Name, BackupShelf.List(history.Disk, ArchivedHistory.Shelf)[^1].Name);
+        await history.CheckAsync(RecoveryTarget.Newest, history.Moments[^1]);
+    }
+
     [Fact]
     public async Task Pruning_keeps_every_moment_since_the_oldest_backup_that_stays()
     {
