@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Picodata.Core;
 using Picodata.Storage;
 using Picodata.Storage.Log;
@@ -15,7 +16,9 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
     /// </summary>
     /// <param name="reigns">All reigns of the log, by term: what a backup holds must be a part of it.</param>
     /// <param name="keys">Who signs a backup vouches for all that it continues.</param>
-    public static BackupLink? FindParent(IFileSystem files, string shelf, Guid cluster, IReadOnlyList<ReignRow> reigns, BackupKeys keys, out string reason)
+    /// <param name="recipients">The keys that the new backup is encrypted for. Each must open all that it continues.</param>
+    public static BackupLink? FindParent(
+        IFileSystem files, string shelf, Guid cluster, IReadOnlyList<ReignRow> reigns, BackupKeys keys, IReadOnlyList<RSA> recipients, out string reason)
     {
         reason = $"{shelf} has no backup of this cluster yet";
         if (BackupShelf.Newest(files, shelf, cluster) is not var (directory, newest))
@@ -36,6 +39,8 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
             : newest.IsMerged ? $"backup {newest.Name} was made while an instance ran a version before 0.3.0, and has no part for each replicaset"
             : newest.IsPartial ? $"backup {newest.Name} is partial"
             : !IsPartOf(reigns, newest.Place) ? $"the log has diverged from backup {newest.Name}, which ends at LSN {newest.Lsn} of term {newest.Term}"
+            : chain.Links.FirstOrDefault(link => !recipients.All(key => IsFor(link.Manifest, key))) is { } closed
+                ? $"backup {closed.Manifest.Name} is not encrypted for every key of backup_encryption_key"
             : "";
         return reason.Length == 0 ? chain.Links[^1] : null;
     }
@@ -43,6 +48,9 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
     /// <summary>Writes all rows up to an LSN into a backup's directory, as a run of an archive.</summary>
     internal List<BackedFile> Write(IFileSystem files, string directory, BackupSeal? seal, long upTo, CancellationToken cancel) =>
         new LogExcerpt(Origin, Open, Parent.Manifest.Lsn, upTo, $"backup {Parent.Manifest.Name}").Write(files, directory, path => new BackupFile(files.Create(path), seal), cancel);
+
+    private static bool IsFor(BackupManifest backup, RSA key) =>
+        backup.Encryption?.Keys.Any(one => one.Recipient == BackupSeal.NameOf(key)) == true;
 
     /// <summary>A file that is missing or has another length; its bytes are not read.</summary>
     private static string? Lacks(IFileSystem files, BackupLink link)

@@ -253,7 +253,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         string whyFull;
         try
         {
-            if (FindParent(reachable, order, origin, new BackupKeys { Signers = signer is null ? [] : [signer] }, out whyFull) is { } parent)
+            if (FindParent(reachable, order, origin, writer, out whyFull) is { } parent)
             {
                 return writer.Write(order, new LogSince(parent, origin, rows.Data!.Database.OpenCatchUp), image, cancel);
             }
@@ -286,10 +286,11 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         }
     }
 
-    private BackupLink? FindParent(IFileSystem reachable, BackupOrder order, ArchiveOrigin origin, BackupKeys keys, out string whyFull)
+    private BackupLink? FindParent(IFileSystem reachable, BackupOrder order, ArchiveOrigin origin, BackupWriter writer, out string whyFull)
     {
+        var keys = new BackupKeys { Signers = writer.Signer is { } signer ? [signer] : [] };
         whyFull = order.About.IsPartial ? "a replicaset cannot be reached" : "tables have rows in several replicasets, and an instance runs a version before 0.3.0";
-        return order.About.IsPartial || (order.About.OtherReplicasets.Count > 0 && order.Parts.Count == 0) ? null : LogSince.FindParent(reachable, order.Root, origin.Cluster, origin.Reigns, keys, out whyFull);
+        return order.About.IsPartial || (order.About.OtherReplicasets.Count > 0 && order.Parts.Count == 0) ? null : LogSince.FindParent(reachable, order.Root, origin.Cluster, origin.Reigns, keys, writer.Recipients, out whyFull);
     }
 
     /// <summary>The backup is made, whatever becomes of this: without it the next one may have to be full.</summary>

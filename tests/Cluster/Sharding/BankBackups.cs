@@ -52,7 +52,8 @@ internal sealed class BankBackups(SpreadBank bank)
                 part, cut.TablesOf(part.Replicaset), (sent, receive, stop) => cut.MakePartAsync(part.Replicaset, sent, receive, stop)))],
         };
         var writer = new BackupWriter(Disk, Draw) { Signer = Keys.Signers.FirstOrDefault(), Recipients = Keys.Readers };
-        BackupLink? parent = isIncremental ? LogSince.FindParent(Disk, Shelf, TestOwner.Cluster, home.Reigns(), Keys, out _) : null;
+        BackupLink? parent =
+            isIncremental ? LogSince.FindParent(Disk, Shelf, TestOwner.Cluster, home.Reigns(), Keys, Keys.Readers, out _) : null;
         BackupManifest? made = null;
         await Surroundings.Threads.RunAsync("backup", () => made = parent is null
             ? writer.Write(order, cut.Image, cancel)

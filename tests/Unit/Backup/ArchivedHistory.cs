@@ -196,7 +196,7 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
         var order = new BackupOrder(Place, about, Database.InstanceUuid, []);
         var writer = new BackupWriter(Through ?? Disk, Draw) { Signer = Keys.Signers.FirstOrDefault(), Recipients = Keys.Readers };
         BackupManifest made = !isIncremental ? writer.Write(order, image, cancel)
-            : LogSince.FindParent(Through ?? Disk, Place, Uuid, reigns, Keys, out string reason) is not { } parent ? throw new InvalidOperationException(reason)
+            : LogSince.FindParent(Through ?? Disk, Place, Uuid, reigns, Keys, Keys.Readers, out string reason) is not { } parent ? throw new InvalidOperationException(reason)
             : writer.Write(order, new LogSince(parent, new ArchiveOrigin(Uuid, Database.InstanceUuid, Term, Database.LogComponent, reigns) { Continues = FormerCluster.Of(Database) }, Database.OpenCatchUp), image, cancel);
         Database.KeepLogForBackups(made.Lsn, isIncremental);
         Remember(null);

@@ -15,6 +15,24 @@ public sealed class SealedBackupTests
 {
     private const string Path = "/sealed";
 
+    /// <summary>The holder of the new key could not restore the incremental backup.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_key_continues_no_backup_that_is_not_encrypted_for_it(bool wasEncrypted)
+    {
+        using RSA former = ReaderKeys.Get(), added = ReaderKeys.Get(1);
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        history.Keys = new BackupKeys { Readers = wasEncrypted ? [former] : [] };
+        BackupManifest full = history.BackUp();
+
+        history.Keys = new BackupKeys { Readers = [former, added] };
+
+        string reason = Assert.Throws<InvalidOperationException>(() => history.Continue()).Message;
+        Assert.Contains($"{full.Name} is not encrypted for every key", reason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Only_the_private_key_opens_an_encrypted_chain()
     {
