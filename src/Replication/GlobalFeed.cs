@@ -11,8 +11,7 @@ namespace Picodata.Replication;
 /// Commits do not wake it, so they pay nothing for it: it looks when it is asked, and with every tick of the reign.
 /// </summary>
 /// <param name="isCurrent">Told a commit index: true when nothing beyond it was acknowledged by anybody before it was read.</param>
-/// <param name="mostRowsBehind"><see cref="ReplicationOptions.MostRowsBehind"/>.</param>
-internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<long, bool> isCurrent, long mostRowsBehind, TimeProvider time, Stream stream) : IDisposable
+internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<long, bool> isCurrent, ReplicationOptions options, TimeProvider time, Stream stream) : IDisposable
 {
     private readonly Signal wake = new();
     private readonly FrameStream frames = new(stream);
@@ -105,7 +104,7 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
             }
             return;
         }
-        if (commit - cursor > mostRowsBehind || !await SendFromFilesAsync(commit, cancel).ConfigureAwait(false))
+        if (commit - cursor > options.MostRowsBehind || !await SendFromFilesAsync(commit, cancel).ConfigureAwait(false))
             cursor = await SendImageAsync(cancel).ConfigureAwait(false);
     }
 
@@ -130,20 +129,25 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
 
     private async ValueTask SendAsync(ReadOnlyMemory<byte> rows, long lastLsn, CancellationToken cancel)
     {
-        global.Clear();
-        database.CopyGlobal(rows.Span, cursor, lastLsn, global);
+        if (database.CopyGlobal(rows.Span, cursor, lastLsn, global))
+            await WaitForReplicasAsync(lastLsn, cancel).ConfigureAwait(false);
         cursor = lastLsn;
         if (global.Length > 0)
             await frames.WriteRowsAsync(FrameKind.Batch, [primary.Term, lastLsn], global.WrittenMemory, pack: true, cancel).ConfigureAwait(false);
         else if (time.GetElapsedTime(toldAt) >= ReplicationWire.Heartbeat)
             await TellAsync(FrameKind.Progress, [primary.Term, cursor], cancel).ConfigureAwait(false); // a long way through rows of others
+        global.Clear();
     }
+
+    /// <summary>G1: a definition may discard sharded rows, which no image brings back. So even an asynchronous failover must not lose it.</summary>
+    private Task WaitForReplicasAsync(long lsn, CancellationToken cancel) => options.IsAsync ? primary.WaitReliedOnAsync(lsn, cancel) : Task.CompletedTask;
 
     /// <summary>Gives the LSN of the image.</summary>
     private async Task<long> SendImageAsync(CancellationToken cancel)
     {
         using DatabaseImage image = database.OpenGlobalImage();
         await primary.WaitCommittedAsync(image.Lsn, cancel).ConfigureAwait(false);
+        await WaitForReplicasAsync(image.Lsn, cancel).ConfigureAwait(false);
         using var silence = new SilenceLimit(ReplicationWire.CopySilence, time, cancel);
         await frames.WriteAsync(FrameKind.Image, [], silence.Token).ConfigureAwait(false);
         long count = await CopySender.SendRowsAsync(image, frames, pack: true, silence).ConfigureAwait(false);

@@ -53,7 +53,7 @@ public sealed partial class ReplicationNode
             throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {options.ClusterUuid}");
         await AsPrimaryAsync(async (present, ended) =>
         {
-            using var feed = new GlobalFeed(present, database, commit => IsCurrent(present, commit), options.MostRowsBehind, environment.Time, stream);
+            using var feed = new GlobalFeed(present, database, commit => IsCurrent(present, commit), options, environment.Time, stream);
             await feed.RunAsync(asked.Position, ended).ConfigureAwait(false);
         }, cancel).ConfigureAwait(false);
     }

@@ -43,10 +43,11 @@ public sealed partial class Database
     public long ActivityAt(long lsn) => lsn - Volatile.Read(ref positionNotes);
 
     /// <summary>On the home replicaset: appends the global rows out of rows of the log with an LSN above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
-    public void CopyGlobal(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
+    /// <returns>True when some of them define or truncate a table.</returns>
+    public bool CopyGlobal(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
     {
         using ReadView view = Engine.OpenReadView();
-        new GlobalRows(view).Copy(rows, afterLsn, lastLsn, target);
+        return new GlobalRows(view).Copy(rows, afterLsn, lastLsn, target);
     }
 
     /// <summary>On the home replicaset: an image of the global rows at this moment; the caller disposes of it.</summary>

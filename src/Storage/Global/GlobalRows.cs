@@ -7,7 +7,7 @@ namespace Picodata.Storage;
 /// Tells the rows that every replicaset of a cluster holds from those that are one replicaset's own, as one view of a database knows its tables
 /// (docs/internals/global-rows.md). Both sides ask the same way, and a table stays what it is for life, so they agree.
 ///
-/// A space that the view does not have any more counts as global: if it was, the other side must get its rows in order to be right until it learns of the drop too; if it
+/// A space that the view does not have any more counts as global, unless the same rows create it: if it was, the other side must get its rows in order to be right until it learns of the drop too; if it
 /// was not, the other side knows that, or drops the rows with the table. Used by one thread, as long as the view is open.
 /// </summary>
 internal sealed class GlobalRows(ReadView view)
@@ -38,8 +38,10 @@ internal sealed class GlobalRows(ReadView view)
         : spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.IsSystem == true;
 
     /// <summary>Appends the global rows out of rows as they stand in a log, as far as their LSN is above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
-    public void Copy(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
+    /// <returns>True when some of them define or truncate a table.</returns>
+    public bool Copy(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
     {
+        bool hasDefinitions = false;
         var reader = new MsgPackReader(rows);
         while (!reader.AtEnd)
         {
@@ -49,11 +51,25 @@ internal sealed class GlobalRows(ReadView view)
                 || (header.Type != RequestType.Nop && !RowBody.TryRead(header.Type, rows, ref reader, out body)))
                 throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             if (header.Lsn > lastLsn)
-                return;
+                break;
+            if (body.SpaceId == SystemSpaces.PicoTable && body.Tuple.Exists)
+                NoteTable(rows.Slice(body.Tuple.Start, body.Tuple.Length));
             PayloadSlice key = body.Tuple.Exists ? body.Tuple : body.Key;
             if (header.Lsn > afterLsn && header.Type != RequestType.Nop && Includes(body.SpaceId, rows.Slice(key.Start, key.Length)))
+            {
                 target.WriteRaw(rows[start..reader.Position]);
+                hasDefinitions |= KindOf(body.SpaceId) == Kind.ByTarget;
+            }
         }
+        return hasDefinitions;
+    }
+
+    /// <summary>The view cannot tell the kind of a table that is dropped again, but its row of <c>_pico_table</c> in the log can.</summary>
+    private void NoteTable(ReadOnlySpan<byte> definition)
+    {
+        if (view.Schema.Space("_pico_table")?.Id == SystemSpaces.PicoTable && SchemaRow.Target(definition) is >= SystemSpaces.FirstUserSpace and var id
+            && view.Catalog.Find(id) is null)
+            kinds[id] = SystemSpaces.IsGlobalTable(definition) ? Kind.All : Kind.None;
     }
 
     private Kind KindOf(uint spaceId)

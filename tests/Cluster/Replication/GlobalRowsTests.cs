@@ -36,6 +36,52 @@ public sealed class GlobalRowsTests
         Assert.Equal([new(1, 1)], TestTables.Read(other["a"].Database, Global));
     }
 
+    [Fact]
+    public async Task G1_A_truncate_waits_for_the_replicas_of_an_asynchronous_home()
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(2, options: name => TestReplicaset.Default(name) with { IsAsync = true });
+        await using TestReplicaset other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        (Database source, Database owner) = (home["a"].Database, other["a"].Database);
+        Tables.Prepare(source);
+        await source.WaitDurableAsync(Tables.Create(source, Sharded, isGlobal: false), CancellationToken.None);
+        await following.WaitCurrentAsync();
+        Commit(owner, transaction => TestTables.Put(transaction, Sharded, 1, 1));
+        home["b"].Outgoing.IsStalled = true;
+
+        await source.WaitDurableAsync(Commit(source, transaction => TestTables.Truncate(transaction, Sharded)), CancellationToken.None);
+
+        // The replica does not answer, so the TRUNCATE may leave the home only when that has given the replica up.
+        await Poll.UntilAsync(() => TestTables.Read(owner, Sharded).Count == 0);
+        Assert.DoesNotContain("b", home.Authority.Current.InSync);
+    }
+
+    [Fact]
+    public async Task The_rows_of_a_sharded_table_that_is_dropped_again_stay_at_the_home()
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        (Database source, Database owner) = (home["a"].Database, other["a"].Database);
+        Tables.Prepare(source);
+        await source.WaitDurableAsync(Tables.Create(source, Global, isGlobal: true), CancellationToken.None);
+        await following.WaitCurrentAsync();
+        long before = owner.LogLsn;
+
+        await source.WaitDurableAsync(Commit(source, Stage), CancellationToken.None);
+        await following.WaitCurrentAsync();
+
+        Assert.InRange(owner.LogLsn - before, 1, 20);
+        Assert.Equal([new(1, 1)], TestTables.Read(owner, Global));
+
+        static void Stage(Transaction transaction)
+        {
+            Tables.Create(transaction, Sharded, isGlobal: false);
+            Enumerable.Range(1, 100).ToList().ForEach(key => TestTables.Put(transaction, Sharded, key, key));
+            TestTables.Put(transaction, Global, 1, 1);
+            TestTables.Drop(transaction, Sharded);
+        }
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -224,6 +270,13 @@ public sealed class GlobalRowsTests
     }
 
     /// <summary>The next write of the other's log finds no room: what was applied is taken back.</summary>
+    private static long Commit(Database database, Action<Transaction> change)
+    {
+        using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        change(transaction);
+        return transaction.Commit();
+    }
+
     private static void FillDisk(TestMember member, Random random)
     {
         int left = random.Next(1, 3);
@@ -425,7 +478,7 @@ public sealed class GlobalRowsTests
             return transaction.Commit();
         }
 
-        private static void Create(Transaction transaction, uint id, bool isGlobal)
+        public static void Create(Transaction transaction, uint id, bool isGlobal)
         {
             TestTables.Create(transaction, id, withSecondary: id % 2 == 0);
             transaction.BeginStatement();

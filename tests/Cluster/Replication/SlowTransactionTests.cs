@@ -91,7 +91,7 @@ public sealed class SlowTransactionTests
 
         async Task FeedGlobalRowsAsync()
         {
-            using var feed = new GlobalFeed(reign, a.Database, static _ => true, mostRowsBehind: 1000, time, link);
+            using var feed = new GlobalFeed(reign, a.Database, static _ => true, TestReplicaset.Default("a") with { MostRowsBehind = 1000 }, time, link);
             await feed.RunAsync(new GlobalPosition(reign.Term, before), stop.Token);
         }
     }
