@@ -122,6 +122,9 @@ public sealed record BackupManifest
     [JsonIgnore]
     public bool IsMerged => OtherReplicasets.Count > 0 && Parts.Count == 0;
 
+    /// <summary>Estimates the memory that the rows of the other replicasets take. One without a figure counts as much as the home.</summary>
+    public long MemoryElsewhere(long atHome) => IsMerged ? atHome * OtherReplicasets.Count : Parts.Sum(part => part.Memory > 0 ? part.Memory : atHome);
+
     /// <summary>Its positions, as a mark has them.</summary>
     internal ClusterMark Cut => new(
         Moment, Place, [.. Parts.Where(part => part.TableIds.Count > 0).Select(part => new MarkedPart(part.Replicaset, part.Uuid, part.Place))], MissingReplicasets);

@@ -16,6 +16,9 @@ public sealed record BackedPart(string Replicaset, Guid Uuid, long Term, long Te
     /// <summary>Follows the prefix in the name of the file with the part's counts and fingerprints.</summary>
     internal const string TablesName = "tables.json";
 
+    /// <summary>The bytes that the replicaset's rows and indexes took in memory. 0 if that is not known.</summary>
+    public long Memory { get; init; }
+
     [JsonIgnore]
     public LogPlace Place => new(Term, TermStart, Lsn);
 

@@ -48,7 +48,7 @@ internal sealed class PartCollector : IDisposable
         {
             Files = [.. manifest.Files, .. parts.SelectMany(part => part.Files)],
             Tables = census.Tables(),
-            Parts = [.. sources.Select(Describe)],
+            Parts = [.. sources.Zip(parts, Describe)],
         };
     }
 
@@ -59,10 +59,10 @@ internal sealed class PartCollector : IDisposable
         ending.Dispose();
     }
 
-    private static BackedPart Describe(PartSource source)
+    private static BackedPart Describe(PartSource source, PartResult result)
     {
         (string name, Guid uuid, LogPlace place) = source.Position;
-        return new BackedPart(name, uuid, place.Term, place.TermStart, place.Lsn, source.TableIds);
+        return new BackedPart(name, uuid, place.Term, place.TermStart, place.Lsn, source.TableIds) { Memory = result.Memory };
     }
 
     private async Task<PartResult> CollectAsync(PartSource source, PartOrder order)

@@ -62,7 +62,7 @@ public sealed class PartWriter
             KeepLog();
         }
 
-        var result = new PartResult(written, counted, whyFull);
+        var result = new PartResult(written, counted, whyFull, database.UsedMemory);
         send([(byte)PartMessage.Done, .. JsonSerializer.SerializeToUtf8Bytes(result, PartJson.Default.PartResult)]);
     }
 

@@ -84,7 +84,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
     /// <summary>By processes of their own: what they need of memory and processor they lose first.</summary>
     async Task IScheduledBackups.ProveAsync(string directory, bool restores, CancellationToken cancel)
     {
-        if (restores && trial.WhyNot() is { } reason)
+        if (restores && trial.WhyNot(directory) is { } reason)
         {
             here.Log.LogWarning("backup {Backup} is verified, but its test restore was skipped: {Reason}", directory, reason);
             restores = false;

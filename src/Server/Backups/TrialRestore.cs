@@ -149,7 +149,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     private void RemoveTrial(string directory) => FileTree.Remove(here.Files.Disk, directory);
 
     /// <summary>Null when a trial can be made.</summary>
-    public string? WhyNot()
+    public string? WhyNot(string directory)
     {
         if (here.Config.BackupEncryptionKey is not null)
         {
@@ -157,14 +157,29 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
         }
 
         // a trial next to the data must not take the room that the log needs
-        long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir), wanted = BackupMaker.BytesOfRows(rows.Data!.Database) * 2;
+        long atHome = rows.Data!.Database.UsedMemory, elsewhere = MemoryElsewhere(directory, atHome);
+        long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir), wanted = (BackupMaker.BytesOfRows(rows.Data!.Database) + elsewhere) * 2;
         if (BackupPath.IsInBucket(here.Config.BackupDir) && room < wanted)
         {
             return $"{room >> 20} MiB are free in {here.Config.InstanceDir}, and {wanted >> 20} MiB are needed";
         }
 
-        long free = MachineMemory.Own.Available, needed = rows.Data!.Database.UsedMemory * 2;
+        long free = MachineMemory.Own.Available, needed = (atHome + elsewhere) * 2;
         return free < needed ? $"{free >> 20} MiB of memory are free, and the restore may need {needed >> 20} MiB" : null;
+    }
+
+    /// <summary>A trial loads the rows of all replicasets into one process.</summary>
+    private long MemoryElsewhere(string directory, long atHome)
+    {
+        try
+        {
+            return BackupManifest.Read(here.Reachable, directory).MemoryElsewhere(atHome);
+        }
+        catch (Exception unread) when (unread is InvalidDataException or IOException)
+        {
+            // The trial reports that.
+            return 0;
+        }
     }
 
     /// <summary>Runs this program; what it does is in the audit log already. Throws <see cref="IOException"/> with what it said when it fails.</summary>

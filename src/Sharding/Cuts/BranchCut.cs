@@ -88,6 +88,9 @@ internal sealed class BranchCut(Database database, DatabaseImage image, PartOpti
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
+            // The home removes the backup's directory after this answer, so the writer must have ended.
+            await ending.CancelAsync().ConfigureAwait(false);
+            await making.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw new DbException(SqlStates.QueryCanceled, "the backup was cancelled");
         }
 

@@ -379,6 +379,62 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         Assert.Equal(RowsNow(), RowsAt(Backups.Search().Find(RecoveryTarget.Newest).RequireAll("")));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_without_parts_frees_the_logs_of_a_replicaset_that_is_expelled(bool isExpelled)
+    {
+        BackupManifest first = await BackUpAsync();
+        await Backups.ShipAsync();
+        await SetAsync(KeyAt("west"), 1);
+        await Backups.ShipAsync();
+        Database west = bank.Places["west"].Database;
+        Database[] members = isExpelled ? [bank.Home] : [bank.Home, west];
+        BackupManifest about = first with
+        {
+            Name = BackupName.Of(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds()),
+            Moment = DateTimeOffset.UtcNow.AddDays(1),
+            Parts = [],
+            OtherReplicasets = [],
+        };
+        using DatabaseImage image = bank.Home.OpenImage();
+        new BackupWriter(Backups.Disk, Guid.NewGuid).Write(
+            new BackupOrder(BankBackups.Shelf, about, bank.Home.InstanceUuid, [.. members.Select(Describe)]), image, Never);
+        var removed = new List<string>();
+
+        new ArchiveRetention(Backups.Disk, removed.Add, Never).Run(BankBackups.Shelf, new(1), [BankBackups.Archive]);
+
+        Assert.Equal(isExpelled, removed.Exists(path => path.Contains($"{west.ReplicasetUuid:D}/", StringComparison.Ordinal)));
+
+        static InstanceConfiguration Describe(Database member) => new(new BackedInstance("i", member.InstanceUuid, "r", "t", null), null);
+    }
+
+    [Fact]
+    public async Task A_backup_tells_the_memory_that_the_rows_of_the_other_replicasets_take()
+    {
+        BackupManifest made = await BackUpAsync();
+
+        BackupManifest read = BackupManifest.Read(Backups.Disk, Path.Combine(BankBackups.Shelf, made.Name));
+
+        Assert.Equal(2, read.Parts.Count(part => part.Memory > 0));
+        Assert.Equal(read.Parts.Sum(part => part.Memory), read.MemoryElsewhere(atHome: 1));
+    }
+
+    [Fact]
+    public async Task The_writer_of_a_part_has_ended_when_its_stop_is_answered()
+    {
+        Database west = bank.Places["west"].Database;
+        bool hasEnded = false;
+        await using var cut = new BranchCut(west, west.OpenImage(), new PartOptions
+        {
+            Maker = (_, _, _, cancel) => hasEnded = cancel.WaitHandle.WaitOne(),
+        });
+
+        await Assert.ThrowsAsync<DbException>(async () => await cut.NextAsync(default, Never, new CancellationToken(canceled: true)));
+
+        Assert.True(hasEnded);
+    }
+
     /// <summary>The marks that west has given up name higher LSNs than the later ones.</summary>
     [Theory]
     [InlineData(false)]
@@ -414,6 +470,9 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         const string Reason = "replicaset west has continued from an earlier state";
         Assert.Contains(Reason, Assert.Single((await FindAsync(RecoveryTarget.AtLsn(lost.Home.Lsn))).LeftOut));
         Assert.Contains(Window(), stretch => stretch.Note.Contains(Reason, StringComparison.Ordinal));
+
+        new ArchiveRetention(Backups.Disk, _ => { }, Never).Run(BankBackups.Shelf, new(1), [BankBackups.Archive]);
+        Assert.Equal(RowsNow(), RowsAt(await FindAsync(RecoveryTarget.Newest)));
     }
 
     [Fact]

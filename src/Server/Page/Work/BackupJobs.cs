@@ -46,12 +46,12 @@ internal sealed class BackupJobs(InstanceContext here, TrialRestore trial, Shelf
         }
 
         bool restores = order.Work == HomeWork.RestoreOnTrial;
-        if (restores && trial.WhyNot() is { } reason)
+        string directory = Path.Combine(here.Config.BackupDir, name);
+        if (restores && trial.WhyNot(directory) is { } reason)
         {
             throw new HttpRefusal(409, "conflict", $"a test restore of backup {name} cannot run here: {reason}");
         }
 
-        string directory = Path.Combine(here.Config.BackupDir, name);
         return Begin(restores ? "trial" : "verify", name, async cancel =>
         {
             (string, string)[] about = [("backup", directory)];
