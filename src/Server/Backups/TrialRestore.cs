@@ -158,7 +158,8 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
 
         // a trial next to the data must not take the room that the log needs
         long atHome = rows.Data!.Database.UsedMemory, elsewhere = MemoryElsewhere(directory, atHome);
-        long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir), wanted = (BackupMaker.BytesOfRows(rows.Data!.Database) + elsewhere) * 2;
+        long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir);
+        long wanted = (BackupMaker.BytesOfRows(rows.Data!.Database) + elsewhere) * 2;
         if (BackupPath.IsInBucket(here.Config.BackupDir) && room < wanted)
         {
             return $"{room >> 20} MiB are free in {here.Config.InstanceDir}, and {wanted >> 20} MiB are needed";

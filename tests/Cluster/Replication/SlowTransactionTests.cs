@@ -91,7 +91,8 @@ public sealed class SlowTransactionTests
 
         async Task FeedGlobalRowsAsync()
         {
-            using var feed = new GlobalFeed(reign, a.Database, static _ => true, TestReplicaset.Default("a") with { MostRowsBehind = 1000 }, time, link);
+            ReplicationOptions options = TestReplicaset.Default("a") with { MostRowsBehind = 1000 };
+            using var feed = new GlobalFeed(reign, a.Database, static _ => true, options, time, link);
             await feed.RunAsync(new GlobalPosition(reign.Term, before), stop.Token);
         }
     }

@@ -97,6 +97,17 @@ public sealed class SessionNoteTests : IAsyncLifetime
         Assert.StartsWith(outcome, await Sql.Spread.SpreadTwins.OutcomeAsync(resumed, "execute s"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_statement_with_other_columns_refuses_the_resumption()
+    {
+        await client.RunAsync("create table t (id int primary key, a int)");
+        await PrepareAsync("s", "select a from t");
+        await client.RunAsync("alter table t alter a type bigint");
+        await using ISqlSession next = bench.Session();
+
+        Assert.Throws<DbException>(() => next.Handover!.Resume(rest!.State, [], told.Select(one => (one.Key, one.Value.Text))));
+    }
+
     private async Task PrepareAsync(string name, string sql)
     {
         await session.ParseAsync(name, sql, [], default);

@@ -256,9 +256,10 @@ public sealed class DirectHandover
             // The unnamed statement would have failed at its next use, and usually has none.
             core.Statements.Remove(name);
         }
-        catch (DbException failure)
+        catch (DbException failure) when (failure.SqlState != SqlStates.FeatureNotSupported)
         {
-            // Its table may be gone, or be found only under the SET LOCAL of a transaction.
+            // Its table may be gone, or be found only under the SET LOCAL of a transaction. One with other columns ends the connection:
+            // it may have worked with a wider integer so far, and would now fail at every use.
             core.Statements.Put(Failed(name, text, failure, (text, ToldTypes.OnlyShape)));
         }
     }

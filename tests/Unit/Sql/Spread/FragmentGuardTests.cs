@@ -1,3 +1,4 @@
+using Picodata.Unit.Sharding;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Spread;
@@ -205,7 +206,7 @@ public sealed class FragmentGuardTests
             """);
         int views = 0;
         twins.Places.FateOf = (owner, call) =>
-            (owner, call) == ("owner1", "statement") && Interlocked.Increment(ref views) == 2 ? Sharding.Fate.IsLost : Sharding.Fate.Arrives;
+            (owner, call) == ("owner1", "statement") && Interlocked.Increment(ref views) == 2 ? Fate.IsLost : Fate.Arrives;
 
         string outcome = await SpreadTwins.OutcomeAsync(twins.Spread, "select tried() union all select count(*) from t");
 
