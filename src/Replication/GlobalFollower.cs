@@ -17,10 +17,14 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
     /// <summary>A position without rows is written no more often.</summary>
     private static readonly TimeSpan NotePace = TimeSpan.FromSeconds(10);
 
+    /// <summary>The home reads and sends all global rows for each attempt. So the pause after an image that did not fit doubles.</summary>
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100), LongestPause = TimeSpan.FromSeconds(10);
+
     private readonly Signal toAsk = new();
     private readonly Questions questions = new(time);
     private long lsn;
     private volatile bool wantsImage;
+    private TimeSpan pause;
 
     /// <summary>LSN of the home's log up to which the global rows are here; 0 when that is not known.</summary>
     public long HomeLsn => Volatile.Read(ref lsn);
@@ -31,6 +35,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
     /// <summary>Follows a primary of the home until the stream ends. Nobody else writes global rows meanwhile.</summary>
     internal async Task RunAsync(Database database, string address, CancellationToken cancel)
     {
+        await (pause > TimeSpan.Zero ? Task.Delay(pause, time, cancel) : Task.CompletedTask).ConfigureAwait(false);
         GlobalCopy copy = database.ContinueGlobalCopy();
         GlobalPosition position = wantsImage ? default : copy.Position ?? default;
         Volatile.Write(ref lsn, position.Lsn);
@@ -111,8 +116,20 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
 
     private void Take(GlobalCopy copy, List<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> image, GlobalPosition position)
     {
-        copy.Apply(image, position);
-        wantsImage = false;
+        try
+        {
+            copy.Apply(image, position);
+        }
+        catch (Exception unfit) when (unfit is CorruptionException or OutOfMemoryException)
+        {
+            pause = pause == TimeSpan.Zero ? FirstPause : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, LongestPause.Ticks));
+            log.LogWarning(
+                "the {Count} global rows of the home cannot be applied here, so this replicaset misses changes of definitions and global "
+                + "tables; the next attempt is in {Seconds} s: {Reason}", image.Count, pause.TotalSeconds, unfit.Message);
+            throw;
+        }
+
+        (wantsImage, pause) = (false, TimeSpan.Zero);
         log.LogInformation("received the global rows of the home replicaset up to {Position}: {Count}", position, image.Count);
         Volatile.Write(ref lsn, position.Lsn);
         changed();

@@ -57,6 +57,29 @@ public sealed class GlobalRowsTests
     }
 
     [Fact]
+    public async Task An_image_that_does_not_fit_is_reported_and_asked_for_ever_more_rarely()
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        (Database source, Database owner) = (home["a"].Database, other["a"].Database);
+        Tables.Prepare(source);
+        await source.WaitDurableAsync(Tables.Create(source, Sharded, isGlobal: false), CancellationToken.None);
+        await following.WaitCurrentAsync();
+        Commit(owner, transaction => Array.ForEach([1, 2], key => TestTables.Put(transaction, Sharded, key, 7)));
+
+        // The owner's rows break the new unique index.
+        Commit(source, transaction => TestTables.CreateSecondary(transaction, Sharded, isUnique: true));
+        await Poll.UntilAsync(() => following.Warnings.Count >= 3);
+
+        (long At, string Text)[] warnings = [.. following.Warnings];
+        Assert.Contains("cannot be applied here", warnings[0].Text, StringComparison.Ordinal);
+        Assert.InRange(warnings[2].At - warnings[0].At, 280, long.MaxValue);
+        Commit(owner, transaction => TestTables.Remove(transaction, Sharded, 2));
+        await following.WaitCurrentAsync();
+        Assert.Equal(2, owner.Schema.Space(Sharded)!.Indexes.Count);
+    }
+
+    [Fact]
     public async Task The_rows_of_a_sharded_table_that_is_dropped_again_stay_at_the_home()
     {
         await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
@@ -328,8 +351,16 @@ public sealed class GlobalRowsTests
         /// <summary>How often all rows came.</summary>
         public int Images { get; private set; }
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public System.Collections.Concurrent.ConcurrentQueue<(long At, string Text)> Warnings { get; } = [];
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
             Images += formatter(state, exception).StartsWith("received the global rows", StringComparison.Ordinal) ? 1 : 0;
+            if (logLevel == LogLevel.Warning)
+            {
+                Warnings.Enqueue((Environment.TickCount64, formatter(state, exception)));
+            }
+        }
 
         public bool IsEnabled(LogLevel logLevel) => true;
 

@@ -50,10 +50,10 @@ internal static class TestTables
         transaction.EndStatement();
     }
 
-    public static void CreateSecondary(Transaction transaction, uint space)
+    public static void CreateSecondary(Transaction transaction, uint space, bool isUnique = false)
     {
         transaction.BeginStatement();
-        Done(transaction.Insert(SystemSpaces.Index, IndexRow(space, 1, "by_value", 1, isUnique: false)));
+        Done(transaction.Insert(SystemSpaces.Index, IndexRow(space, 1, "by_value", 1, isUnique)));
         transaction.EndStatement();
     }
 
