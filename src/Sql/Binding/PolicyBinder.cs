@@ -37,6 +37,15 @@ internal static class PolicyBinder
         return source;
     }
 
+    /// <summary>Gives a fragment's table the policy that the coordinator has found, so that the planner puts it before all else.</summary>
+    public static BoundTableSource Guard(BindingContext context, BoundTableSource source, Expr guard)
+    {
+        var scope = new Scope(context);
+        scope.Add(source.Range, 0);
+        source.Policy = ExpressionBinder.BindCondition(guard, new ExpressionFrame(scope, "policy expressions"), "POLICY");
+        return source;
+    }
+
     /// <summary>Returns the checks that a row must pass for a command. SELECT always uses the conditions for existing rows.</summary>
     public static IEnumerable<BoundCheck> GuardsOf(BindingContext context, BoundTableSource source, PolicyCommand command, CheckKind kind)
     {

@@ -84,6 +84,9 @@ public sealed record NamedSource(ObjectName Name) : TableSource
 {
     /// <summary>INDEXED BY: the index to use, else null.</summary>
     public string? IndexedBy { get; init; }
+
+    /// <summary>GUARDED BY, which only a fragment may say: the condition of the table's policies.</summary>
+    public Expr? Guard { get; init; }
 }
 
 public sealed record QuerySource(Query Query, bool IsLateral) : TableSource;

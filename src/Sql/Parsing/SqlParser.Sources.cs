@@ -164,7 +164,8 @@ public sealed partial class SqlParser
 
         ObjectName name = ParseTableName();
         TableSource named = WithAlias(new NamedSource(name) { Position = position });
-        return Word == Keyword.Indexed ? (NamedSource)named with { IndexedBy = ParseIndexedBy() } : named;
+        return Word == Keyword.Indexed ? (NamedSource)named with { IndexedBy = ParseIndexedBy() }
+            : AcceptWords("guarded", "by") ? (NamedSource)named with { Guard = ParseExpr() } : named;
     }
 
     private string ParseIndexedBy()

@@ -214,17 +214,10 @@ public sealed partial class Planner
         }
         else if (table.Policy is not null && node is TableScanNode scan)
         {
-            node = scan with { Guards = CountGuards(table.Policy, rest) };
+            node = scan with { Guards = rest.Count(Conditions.Terms(table.Policy).Contains), HasPolicy = true };
         }
 
         return new Built(node with { Estimate = new PlanEstimate(unit.Rows, access.Cost) }, layout);
-    }
-
-    private static int CountGuards(BoundExpression policy, List<BoundExpression> conditions)
-    {
-        var guards = new List<BoundExpression>();
-        Conditions.Split(policy, guards);
-        return conditions.Count(guards.Contains);
     }
 
     internal TableScanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)

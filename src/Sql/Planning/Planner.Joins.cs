@@ -382,7 +382,10 @@ public sealed partial class Planner
         Layout both = Layout.Join(left.Layout, right);
         BoundExpression? residual = Conditions.Join(rest) is { } condition2 ? Translate(condition2, both) : null;
         BoundExpression[] key = lookup.Key.Select(k => Translate(k, left.Layout)).ToArray();
-        var node = new IndexLookupJoinNode(left.Node, table.Table, table.Range.Alias, lookup.Index, key, ordinals, kind, residual);
+        var node = new IndexLookupJoinNode(left.Node, table.Table, table.Range.Alias, lookup.Index, key, ordinals, kind, residual)
+        {
+            Guards = table.Policy is null ? null : rest.Count(Conditions.Terms(table.Policy).Contains),
+        };
         return new Built(node, kind is JoinKind.Semi or JoinKind.Anti ? left.Layout : both);
     }
 

@@ -76,6 +76,9 @@ public sealed record IndexLookupJoinNode(
         ? Left.Columns
         : [.. Left.Columns, .. Ordinals.Select(ordinal => new PlanColumn(Table.Columns[ordinal].Name, Table.Columns[ordinal].Type))];
 
+    /// <summary>As <see cref="TableScanNode.Guards"/>, of the condition. Null when the table has no policy.</summary>
+    public int? Guards { get; init; }
+
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => columns;
 

@@ -50,6 +50,9 @@ public abstract record TableScanNode(TableDef Table, string Alias, IReadOnlyList
     /// <summary>So many conditions at the beginning of the filter are of policies: no other may be looked at where they are not.</summary>
     public int Guards { get; init; }
 
+    /// <summary>True when policies hide some rows. An index may answer them, which leaves no <see cref="Guards"/>.</summary>
+    public bool HasPolicy { get; init; }
+
     /// <summary>
     /// Narrows the scan when it finds few enough rows. The filter then has all conditions, also those of the scan's range.
     /// </summary>

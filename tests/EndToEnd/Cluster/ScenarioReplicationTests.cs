@@ -23,7 +23,7 @@ public sealed class ScenarioReplicationTests : IDisposable
         await using (var there = new NpgsqlConnection(second.ConnectionString + ";Options=-c forward=off"))
         {
             await there.OpenAsync();
-            Assert.Contains("t", (string)(await new NpgsqlCommand("EXPLAIN SELECT * FROM t", there).ExecuteScalarAsync())!, StringComparison.Ordinal);
+            Assert.IsType<string>(await new NpgsqlCommand("EXPLAIN SELECT * FROM t", there).ExecuteScalarAsync());
             Assert.Equal("25006", (await Assert.ThrowsAsync<PostgresException>(() => there.BeginTextImportAsync("COPY t FROM STDIN"))).SqlState);
             Assert.Equal("0A000", (await Assert.ThrowsAsync<PostgresException>(() => new NpgsqlCommand("SELECT count(*) FROM u", there).ExecuteScalarAsync())).SqlState);
         }

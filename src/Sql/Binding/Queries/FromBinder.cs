@@ -28,6 +28,8 @@ internal static class FromBinder
         context.Statement.Enter(source.Position);
         BoundSource bound = source switch
         {
+            NamedSource { Guard: { } guard } when !context.Options.IsFragment =>
+                throw new DbException(SqlStates.SyntaxError, "syntax error at or near \"guarded\"", position: guard.Position),
             NamedSource named => BindNamed(named, target),
             QuerySource query => BindQuerySource(query, target, visible),
             FunctionSource function => FromFunctionBinder.Bind(function, target, visible),
@@ -67,6 +69,8 @@ internal static class FromBinder
         target.Add(range, source.Position);
         return access.Source = relation switch
         {
+            TableDef table when source.Guard is { } guard =>
+                PolicyBinder.Guard(context, RelationLookup.SourceOf(table, source, range), guard),
             TableDef table => PolicyBinder.Guard(context, RelationLookup.SourceOf(table, source, range), PolicyCommand.Select),
             VirtualTableDef virtualTable => new BoundVirtualSource(range, virtualTable),
             SequenceDef sequence => new BoundVirtualSource(range, SequenceTables.AsTable(sequence)),

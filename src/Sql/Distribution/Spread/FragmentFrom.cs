@@ -18,6 +18,9 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     /// <summary>More rows than this are not expected to be brought anywhere. What is moved in the end, <c>sql_motion_row_max</c> limits.</summary>
     private const double MostBrought = 5000;
 
+    /// <summary>A longer list goes as one array. A fragment has at most 65,535 parameters, and names the list for each partition.</summary>
+    private const int MostListed = 100;
+
     private readonly List<TableScanNode> scans = [];
     private readonly List<PlanNode> brought = [];
 
@@ -62,17 +65,15 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             _ => [],
         };
         var rest = new List<BoundExpression>();
-        int guards = scan.Guards;
+        int guards = scan.Guards, guarding = conditions.Count;
         bool isGuardedAtHome = false;
         foreach (BoundExpression term in Conditions.Terms(scan.Filter))
         {
             // behind a policy that is asked at home, so is everything
             if (!isGuardedAtHome && text.Of(PlacedRows.Over(term, row)) is { } condition)
             {
-                // A place's planner would give a term without columns to the first table of a join, but a policy must guard its own.
-                bool isLoose = scan.Table.RowSecurity.IsEnabled && !ExpressionRewriter.Any(term, part => part is BoundSlot);
-                BoundColumn neverNull = Column(range, scan.Table.PrimaryIndex!.Parts[0].Ordinal);
-                conditions.Add(isLoose ? $"({condition} OR {text.Column(neverNull)} IS NULL)" : condition);
+                conditions.Add(condition);
+                guarding += guards > 0 ? 1 : 0;
             }
             else
             {
@@ -81,6 +82,14 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             }
 
             guards--;
+        }
+
+        // A place plans a join anew, and may reorder its conditions. So it must know which of them are the policy's.
+        // Release 0.2.0 lacks the clause, but gets only plain comparisons, which tell nothing of a row.
+        if (scan.HasPolicy && !text.IsAlone && guarding > 0 && text.HaveAllThisVersion)
+        {
+            from += $" GUARDED BY ({All(conditions[..guarding])})";
+            conditions.RemoveRange(0, guarding);
         }
 
         scans.Add(scan);
@@ -130,7 +139,12 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         }
 
         BoundColumn next = Column(table, index.Parts[range.Equal.Count].Ordinal);
-        if (range.In is { } values)
+        if (range.In is { Count: > MostListed } many && next.Type.ArrayOid != 0 && SqlType.ArrayOf(next.Type) is var type
+            && text.CanCarry(type) && text.HaveAllThisVersion)
+        {
+            conditions.Add($"{text.Column(next)} = ANY ({text.Parameter(new BoundArray(many, IsNested: false, type), type)})");
+        }
+        else if (range.In is { } values)
         {
             conditions.Add($"{text.Column(next)} IN ({string.Join(", ", values.Select(value => text.Parameter(value, next.Type)))})");
         }
@@ -189,12 +203,23 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     {
         int[] parts = [.. join.Index.Parts.Take(join.Key.Count).Select(part => part.Ordinal)];
         int left = join.Left.Columns.Count;
-        ILookup<bool, BoundExpression> terms = Conditions.Terms(join.Condition).ToLookup(term => !ExpressionRewriter.Any(term, part => part is BoundSlot slot && slot.Slot < left));
-        BoundExpression? filter = Conditions.Join([.. terms[true].Select(term => Behind(term, -left))]);
-        var scan = new FullScanNode(join.Table, join.Alias, [.. join.Ordinals, .. parts], filter) { Estimate = new PlanEstimate(Math.Max(1, estimateRows(join.Table.SpaceId)), 0) };
-        IEnumerable<BoundExpression> key = join.Key.Select((value, i) => Equal(new BoundSlot(left + join.Ordinals.Count + i, join.Table.Columns[parts[i]].Type), value));
+        ILookup<bool, BoundExpression> terms = Conditions.Terms(join.Condition).ToLookup(IsOfRight);
+
+        // The parts of the key that need no left row may answer a policy.
+        ILookup<bool, BoundExpression> key = join.Key
+            .Select((value, i) => Equal(new BoundSlot(left + join.Ordinals.Count + i, join.Table.Columns[parts[i]].Type), value))
+            .ToLookup(term => join.Guards is not null && IsOfRight(term), BoundExpression (term) => term);
+        BoundExpression? filter = Conditions.Join([.. key[true].Concat(terms[true]).Select(term => Behind(term, -left))]);
+        var scan = new FullScanNode(join.Table, join.Alias, [.. join.Ordinals, .. parts], filter)
+        {
+            Estimate = new PlanEstimate(Math.Max(1, estimateRows(join.Table.SpaceId)), 0),
+            Guards = key[true].Count() + (join.Guards ?? 0),
+            HasPolicy = join.Guards is not null,
+        };
         bool isOneQuestion = IsSpread(join.Table) && join.Left.Estimate.Rows < 2 && join.Table.Distribution.Columns.All(parts.Contains);
-        return Join(new Joint(join.Left, scan, join.Kind, [.. key, .. terms[false]], join.Ordinals.Count) { MayBring = !isOneQuestion, IsLookup = true });
+        return Join(new Joint(join.Left, scan, join.Kind, [.. key[false], .. terms[false]], join.Ordinals.Count) { MayBring = !isOneQuestion, IsLookup = true });
+
+        bool IsOfRight(BoundExpression term) => !ExpressionRewriter.Any(term, part => part is BoundSlot slot && slot.Slot < left);
     }
 
     private PlacedRows? Join(Joint join)

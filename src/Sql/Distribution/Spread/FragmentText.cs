@@ -21,6 +21,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
 
     public IReadOnlyList<FragmentParameter> Parameters => parameters;
 
+    public bool IsAlone => isAlone;
+
     /// <summary>True once an expression was written whose value depends on the session's time zone.</summary>
     public bool UsesTimeZone { get; private set; }
 

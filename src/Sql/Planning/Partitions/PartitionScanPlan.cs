@@ -81,6 +81,7 @@ internal sealed class PartitionScanPlan
         PlanNode node = planner.ScanNode(scan.Source, access, read.ConvertAll(column => column.Column), filter) with
         {
             Guards = terms.Take(guards.Count + conditions.Guards).Count(rest.Contains),
+            HasPolicy = conditions.Guards > 0,
             Estimate = estimate,
         };
         if (!outputs.SequenceEqual(read))

@@ -6,13 +6,23 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>A fragment computes nothing that one replicaset would leave out, and nothing twice.</summary>
 public sealed class FragmentGuardTests
 {
-    /// <summary>The first policy hides all rows of p. The second hides the row whose code is 5.</summary>
+    /// <summary>Each policy hides the row of p whose code is 5. An index can answer some of them.</summary>
     [Theory]
-    [InlineData("current_setting('app.role') = 'hr'")]
-    [InlineData("code <> 5")]
-    public async Task No_condition_of_a_join_sees_a_row_that_a_policy_hides(string policy)
+    [InlineData("current_setting('app.role') = 'hr'", false)]
+    [InlineData("current_setting('app.role') = 'hr'", true)]
+    [InlineData("code <> 5", false)]
+    [InlineData("code <> 5", true)]
+    [InlineData("id > 5", false)]
+    [InlineData("id = 7", false)]
+    [InlineData("code <> 5", false, "0.2.0")]
+    public async Task No_condition_of_a_join_sees_a_row_that_a_policy_hides(string policy, bool isPartitioned, string? version = null)
     {
-        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync(version);
+        await twins.RunAsync(!isPartitioned ? "" : """
+            drop table p; create table p (id int primary key, code int) partition by range (id);
+            create table p0 partition of p default; insert into p select i, i from generate_series(0, 99) i
+            """);
+        await twins.SpreadAsync();
         await twins.RunAsync($"""
             create user reader with password 'Long-Passw0rd'; grant select on t, p, g to reader;
             alter table p enable row level security; create policy some_rows on p using ({policy})
@@ -30,12 +40,45 @@ public sealed class FragmentGuardTests
                     $"t where {few} and exists (select from p where p.id = t.k and {fails})",
                     $"t where {few} and not exists (select from p where p.id = t.k and {fails})",
                     $"t join g on g.id = t.k join p on p.id = t.k where ({fails} and t.a > 0 or p.code = 7 and t.a = 7) and {few}",
+                    $"(select t.id, t.a, code from t left join p on p.id = t.k) s where code >= 0 and {Over(fails)} and {Over(few)}",
+                    $"""
+                    t o where exists (select from (
+                        select t.k, t.a + 1 b from t where {few} and exists (select from p where p.id = t.k and {fails})) s where s.k = o.k)
+                    """,
                 ])
                 {
                     Assert.Matches(@"^\(\d+\)$", await twins.RunAsync($"select count(*) from {from}"));
                 }
             }
         }
+
+        static string Over(string condition) => condition.Replace("p.", "s.").Replace("t.", "s.");
+    }
+
+    [Fact]
+    public async Task A_client_cannot_give_a_table_a_guard()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+
+        foreach (string table in (string[])["p", "pg_tables", "w"])
+        {
+            string sql = $"with w as (select 1) select * from {table} as q guarded by (false)";
+            Assert.StartsWith("42601", await twins.RunAsync(sql), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_list_for_many_partitions_needs_no_parameter_for_each_value()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create table h (id int primary key, v int) partition by hash (id);" + string.Concat(Enumerable.Range(0, 4)
+            .Select(i => $"create table h{i} partition of h for values with (modulus 4, remainder {i});")));
+        await twins.RunAsync("insert into h select i, i from generate_series(1, 200000) i");
+        await twins.SpreadAsync();
+        string list = string.Join(", ", Enumerable.Range(1, 17_000));
+
+        Assert.Equal("(17000)", await twins.RunAsync(
+            $"select sum(n) from (select row_number() over (partition by id order by v) n from h where id in ({list})) s"));
     }
 
     [Fact]
