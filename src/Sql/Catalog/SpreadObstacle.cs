@@ -55,6 +55,8 @@ public sealed class SpreadObstacle
 
     public string Remedy => cause switch
     {
+        Cause.KeyType or Cause.NoPrimaryKey or Cause.UniqueKey when table.Materialized is not null =>
+            "create the view without DISTRIBUTED BY and unique indexes, or place its schema with ALTER SCHEMA ... SET REPLICASET",
         Cause.Unlogged => $"{Recreate} that is not UNLOGGED",
         Cause.ForeignFormat => $"{Recreate} that is made by CREATE TABLE",
         Cause.KeyType => $"{Recreate} that is DISTRIBUTED BY an integer, text, uuid or date column",

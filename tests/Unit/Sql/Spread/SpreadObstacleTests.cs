@@ -70,4 +70,21 @@ public sealed class SpreadObstacleTests
             places.Coordinator.RangesOf(places.Bench.Engine.SpreadTables.Single(table => table.Name == holder)),
             range => range.Owner == "owner1");
     }
+
+    [Theory]
+    [InlineData("create materialized view s.v distributed by (id) as select id from p")]
+    [InlineData("create materialized view s.v as select id from p; create unique index on s.v (id)")]
+    public async Task The_remedy_for_a_materialized_view_is_one_that_it_allows(string create)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        twins.Places.SpreadsTier = true;
+        await twins.Spread.RunAsync($"create schema s; {create}");
+
+        Assert.Contains("SET REPLICASET", Assert.Single(twins.Places.Bench.Engine.SpreadObstacles).Remedy, StringComparison.Ordinal);
+
+        await twins.Spread.RunAsync("alter schema s set replicaset owner1");
+        await twins.SpreadAsync();
+        Assert.Empty(twins.Places.Bench.Engine.SpreadObstacles);
+        Assert.Equal("(100)", await twins.Spread.RunAsync("select count(*) from s.v"));
+    }
 }
