@@ -129,13 +129,13 @@ groups:
           description: 'A commit waits for the slowest disk of the in-sync set, and for the network. pico_replication_lag_seconds shows which replica is late.'
 
       - alert: PicodataPreparedTransactionStuck
-        expr: pico_prepared_transactions > 0
+        expr: pico_prepared_xacts > 0 or pico_prepared_transactions > 0
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} has had prepared transactions for 15 minutes'
-          description: 'Prepared transactions hold locks. Check `pg_prepared_xacts`, and end forgotten ones with COMMIT PREPARED or ROLLBACK PREPARED.'
+          description: 'Prepared transactions hold locks. Check `pg_prepared_xacts`, and end forgotten ones with COMMIT PREPARED or ROLLBACK PREPARED. `_pico_in_doubt` lists those that wait for another replicaset.'
 
       - alert: PicodataNoBackup
         expr: pico_backups == 0

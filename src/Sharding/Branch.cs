@@ -112,7 +112,12 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         return new ValueTask<BranchSample>(new BranchSample(all.Rows, all.Writes, given.WrittenMemory));
     }
 
-    public ValueTask<BranchRows> WritesAsync() => BeginScanAsync(new Scan(transaction.OpenWrites(), null, []));
+    /// <remarks>A prepared transaction relies on the rows that it has found here, so no failover may lose them.</remarks>
+    public async ValueTask<BranchRows> WritesAsync()
+    {
+        await ReadWait.Retriable(database.WaitReplicatedAsync(transaction.ReadLsn, statement)).ConfigureAwait(false);
+        return await BeginScanAsync(new Scan(transaction.OpenWrites(), null, [])).ConfigureAwait(false);
+    }
 
     public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {

@@ -201,6 +201,9 @@ public sealed partial class Coordinator : IShards, ICoordinator, IAsyncDisposabl
         .Distinct()];
 
     /// <inheritdoc/>
+    public void KeepClaims() => Leases.Book.KeepClaims();
+
+    /// <inheritdoc/>
     public IReadOnlyList<long> TicketsAwaitedBy(Transaction home) => Locks.WaitOf(home)?.Holders ?? [];
 
     /// <inheritdoc/>

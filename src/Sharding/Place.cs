@@ -77,7 +77,8 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     });
 
     /// <summary>Sends an update or a delete, with earlier ones if these are still waiting. Returns the call if it is a new one.</summary>
-    public Task<BranchAnswer>? Queue(BranchWrite write, uint spaceId, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    /// <param name="keepsOrder">An update may take a unique key that a delete frees, so neither may overtake the other.</param>
+    public Task<BranchAnswer>? Queue(BranchWrite write, uint spaceId, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple, bool keepsOrder)
     {
         (WriteQueue? updates, WriteQueue? others) = queued;
         if ((write == BranchWrite.Update ? updates : others)?.TryAdd(write, spaceId, key, tuple) == true)
@@ -85,7 +86,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         var next = new WriteQueue(write, spaceId);
         next.TryAdd(write, spaceId, key, tuple);
         Task<BranchAnswer> call = AskAsync(next.SendAsync);
-        queued = write == BranchWrite.Update ? (next, others) : (updates, next);
+        queued = write == BranchWrite.Update ? (next, keepsOrder ? null : others) : (keepsOrder ? null : updates, next);
         return call;
     }
 

@@ -69,6 +69,7 @@ internal static class MetricTable
             Count("pico_storage_cache_misses_total", Replicaset, "Parts of queries over sharded tables that had no cached plan (true), or an outdated one (stale)", "query_type", "rpc_type", "miss_type"),
             Count("pico_storage_cache_statements_added_total", Replicaset, "Plans for parts of queries over sharded tables that were added to the cache"),
             Count("pico_storage_cache_statements_evicted_total", Replicaset, "Plans for parts of queries over sharded tables that were evicted from the cache"),
+            Gauge("pico_prepared_xacts", None, "Transactions that wait for COMMIT PREPARED; 0 except at the home's primary"),
             Gauge("pico_prepared_transactions", None, "Parts of transactions here that are prepared, and hold their locks until the home replicaset's primary commits them or rolls them back"),
         ]),
         ("Clients",

@@ -32,6 +32,8 @@ internal static class SqlGauges
 
     public static void Measure(Scrape scrape, SqlCounters sql, BranchCounters branches)
     {
+        scrape.Set("pico_prepared_xacts", sql.CountPrepared?.Invoke() ?? 0);
+
         // what has ended is read before what has begun, so that their difference is never negative
         foreach ((string name, SqlEvent what, string[] labels) in Events)
         {

@@ -20,7 +20,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
     /// <summary>Null until the home runs direct statements itself.</summary>
     private (string Replicaset, OwnLease Lease)? own;
 
-    private bool isOwnOver;
+    private bool isOwnOver, keepsClaims;
 
     public bool HasClaims
     {
@@ -154,6 +154,15 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         }
     }
 
+    /// <summary>No claim ends for the rest of the reign.</summary>
+    public void KeepClaims()
+    {
+        lock (gate)
+        {
+            keepsClaims = true;
+        }
+    }
+
     /// <summary>Stops the timers. The next reign assumes that everyone has a lease.</summary>
     public void Close()
     {
@@ -213,7 +222,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
     {
         lock (gate)
         {
-            if (claims.Remove(open))
+            if (!keepsClaims && claims.Remove(open))
             {
                 (version, period) = (version + 1, open.EndsPeriod ? period + 1 : period);
                 TellOwn();

@@ -225,7 +225,7 @@ internal sealed class SpreadWrites(
         {
             Statement.Unheard.Add(place.AskAsync(CallOf(write, table, key.ToArray(), tuple.ToArray())));
         }
-        else if (place.Queue(write, table.SpaceId, key, tuple) is { } call)
+        else if (place.Queue(write, table.SpaceId, key, tuple, keepsOrder: local.IsUnderOthersLocks) is { } call)
         {
             Statement.Unheard.Add(call);
         }
@@ -245,7 +245,7 @@ internal sealed class SpreadWrites(
 
     /// <summary>True when the row is locked, and the write needs no other lock. So only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write == BranchWrite.Update
+        write != BranchWrite.Insert && (local.IsUnderOthersLocks || (write == BranchWrite.Update
             ? Statement.ToUpdate?.CoversUpdate(table.SpaceId, key, tuple) == true
-            : write != BranchWrite.Insert && Statement.ToDelete?.Contains(table.SpaceId, key) == true;
+            : Statement.ToDelete?.Contains(table.SpaceId, key) == true));
 }

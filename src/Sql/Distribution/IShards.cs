@@ -47,6 +47,11 @@ public interface IShards : ISpreadAccess, ISpreadSizes
     /// <summary>The same before a commit of rows of global tables. It stops only the statements that read these tables.</summary>
     ValueTask<IDisposable> AnnounceRowsAsync(IReadOnlyList<uint> globalTables);
 
+    /// <summary>The reign ends. Other replicasets go on obeying the table locks that stand now, even when these are released.</summary>
+    void KeepClaims()
+    {
+    }
+
     /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
     ValueTask MarkAsync() => default;
 

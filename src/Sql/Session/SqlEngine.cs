@@ -158,6 +158,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         if (!IsStandby && !Options.IsOffline)
         {
             Named.TakeUp(State);
+            Options.Counters.CountPrepared = () => Named.All.Length;
             await IndexRowUpgrade.RunAsync(Database, log, cancel).ConfigureAwait(false);
         }
 
@@ -289,7 +290,11 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         await Direct.CloseAsync().ConfigureAwait(false);
         await TemporarySchemas.StopDroppingAsync().ConfigureAwait(false);
         await Sessions.CloseAllAsync().ConfigureAwait(false);
+
+        // Prepared transactions lose their locks only until the next engine takes them up. No owner may write their rows meanwhile.
+        (Named.All is [] ? null : Options.Shards)?.KeepClaims();
         Named.Close();
+        Options.Counters.CountPrepared = null;
         Plans.ClearForNewCatalog();
     }
 }

@@ -211,6 +211,20 @@ public sealed class LeaseTests
         locker!.Dispose();
     }
 
+    /// <summary>A closing engine releases the locks of prepared transactions while the owners still have their leases.</summary>
+    [Fact]
+    public async Task A_kept_claim_outlives_its_lock()
+    {
+        await using SpreadBank bank = await StartAsync();
+        await UntilDirectAsync(bank);
+        Transaction prepared = await LockTableAsync(bank, TableLockMode.LocalRows);
+
+        bank.Coordinator.KeepClaims();
+        prepared.Dispose();
+
+        await NeverDirectAsync(bank, Insert);
+    }
+
     [Fact]
     public async Task A_row_of_another_bucket_is_never_committed()
     {

@@ -132,6 +132,14 @@ tests:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
       - {eval_time: 25m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataPreparedTransactionStuck"}', value: 1}]}
 
+  - name: PicodataPreparedTransactionStuck by a client
+    interval: 1m
+    input_series:
+      - {series: 'pico_prepared_xacts{instance="i1",job="picodata"}', values: '0x9 1x80'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 25m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataPreparedTransactionStuck"}', value: 1}]}
+
   - name: PicodataNoBackup
     interval: 1m
     input_series:

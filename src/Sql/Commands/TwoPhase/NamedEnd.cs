@@ -50,14 +50,23 @@ internal sealed class NamedEnd : IDisposable
             elsewhere.BeginStatementAsync(spread, readsHome: false, cancel).AsTask().GetAwaiter().GetResult();
         }
 
-        foreach (KeptWrite write in KeptWrite.ReadAll(writes))
+        try
         {
-            cancel.ThrowIfCancellationRequested();
-            Do(write);
+            foreach (KeptWrite write in KeptWrite.ReadAll(writes))
+            {
+                cancel.ThrowIfCancellationRequested();
+                Do(write);
+            }
+
+            SendBatch();
+            elsewhere?.Settle();
+        }
+        catch (DbException unexpected) when (unexpected.SqlState == SqlStates.InternalError)
+        {
+            // Updates and deletes at owners are not waited for one by one, so a row that does not fit is reported like this.
+            throw Unfit(unexpected.Message);
         }
 
-        SendBatch();
-        elsewhere?.Settle();
         elsewhere?.EndStatement();
     }
 

@@ -49,6 +49,9 @@ public sealed class SqlCounters
 
     public StatementTotals Statements { get; } = new();
 
+    /// <summary>Counts what <c>pg_prepared_xacts</c> lists. Null while this instance is not the home's primary.</summary>
+    public Func<int>? CountPrepared { get; internal set; }
+
     public long this[SqlEvent what] => stripes.Sum(stripe => stripe?[what] ?? 0);
 
     /// <summary>The transactions of this instance's clients that have needed the home of a sharded cluster.</summary>
