@@ -35,7 +35,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
     /// <summary>Follows a primary of the home until the stream ends. Nobody else writes global rows meanwhile.</summary>
     internal async Task RunAsync(Database database, string address, CancellationToken cancel)
     {
-        await (pause > TimeSpan.Zero ? time.WaitAsync(pause, cancel) : Task.CompletedTask).ConfigureAwait(false);
+        await (pause > TimeSpan.Zero ? time.WaitAsync(pause, cancel) : default).ConfigureAwait(false);
         GlobalCopy copy = database.ContinueGlobalCopy();
         GlobalPosition position = wantsImage ? default : copy.Position ?? default;
         Volatile.Write(ref lsn, position.Lsn);

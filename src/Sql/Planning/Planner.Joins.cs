@@ -211,7 +211,7 @@ public sealed partial class Planner
 
             // a loop saves little where the estimate of few rows is right, and takes quadratic time where it is wrong
             // With spread tables, a few large distribution keys can make any estimate far too low.
-            bool mayBeMany = spreadTables is not null || unit.BaseRows > FewRows || (unit.Table is null && unit.Cost > FewRows);
+            bool mayBeMany = spreadTables is { AreAllHere: false } || unit.BaseRows > FewRows || (unit.Table is null && unit.Cost > FewRows);
             best = cost < best.Cost || mayBeMany ? join with { Method = JoinMethod.Hash, Cost = cost } : best;
             cost -= (unit.Rows - left) * (HashBuildCost - HashProbeCost);
             if (cost < best.Cost && path is { Before: not null, IsOrdered: false } && unit.Rows > FewRows && !IsSpread(unit.Table)

@@ -36,10 +36,7 @@ public sealed partial class Planner
 
     private PartitionCosts Partitions { get; }
 
-    /// <summary>Gives the indexes that a plan may use, for a plan that is otherwise made as if all rows were here.</summary>
-    internal Func<TableDef, IReadOnlyList<TableIndex>>? Indexes { get; init; }
-
-    private IReadOnlyList<TableIndex> IndexesOf(TableDef table) => Indexes?.Invoke(table) ?? spreadTables?.IndexesOf(table) ?? table.Indexes;
+    private IReadOnlyList<TableIndex> IndexesOf(TableDef table) => spreadTables?.IndexesOf(table) ?? table.Indexes;
 
     /// <summary>The plan of a statement. Columns are those of <see cref="BoundStatement.ResultColumns"/>.</summary>
     public PlanNode Plan(BoundStatement statement) => statement switch

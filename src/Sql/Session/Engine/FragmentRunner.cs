@@ -53,7 +53,7 @@ internal sealed class FragmentRunner(
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     public PlanNode PlanFragment(
         CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought,
-        IReadOnlyList<ExchangedRelation> exchanged, Func<TableDef, IReadOnlyList<TableIndex>>? indexes = null)
+        IReadOnlyList<ExchangedRelation> exchanged, ISpreadTables? indexes = null)
     {
         var options = new BindOptions
         {
@@ -63,7 +63,7 @@ internal sealed class FragmentRunner(
         };
         var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(FragmentSettings.Of(sql)), types, options);
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
-            ? new Planner(space => database.Statistics(space).Rows) { Statistics = statisticsOf, Indexes = indexes }.Plan(bound)
+            ? new Planner(space => database.Statistics(space).Rows, indexes) { Statistics = statisticsOf }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");
     }
 
@@ -116,7 +116,7 @@ internal sealed class FragmentRunner(
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         var indexes = new ViewedIndexes(seen);
         ExecutablePlan plan = ExecutablePlan.Compile(
-            PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged, indexes.Of));
+            PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged, indexes));
         if (indexes.LacksSome || !budget.TryAdmit(this, key, GC.GetAllocatedBytesForCurrentThread() - allocated))
         {
             return plan;

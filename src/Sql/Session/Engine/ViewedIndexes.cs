@@ -6,14 +6,18 @@ namespace Picodata.Sql;
 /// Gives the planner of one fragment the indexes that a view has. CREATE INDEX does not wait for readers, so the newest catalog may have
 /// more. It is immutable once the plan is made.
 /// </summary>
-internal sealed class ViewedIndexes(DatabaseSchema view)
+internal sealed class ViewedIndexes(DatabaseSchema view) : ISpreadTables
 {
     private readonly HashSet<(uint Space, uint Index)> offered = [];
 
     /// <summary>True when the plan was made without some index of the catalog.</summary>
     public bool LacksSome { get; private set; }
 
-    public IReadOnlyList<TableIndex> Of(TableDef table)
+    public bool AreAllHere => true;
+
+    public bool IsSpread(TableDef table) => false;
+
+    public IReadOnlyList<TableIndex> IndexesOf(TableDef table)
     {
         if (view.Space(table.SpaceId) is not { } space)
         {

@@ -161,8 +161,7 @@ internal static class PartitionContent
         private ExecutablePlan Plan(SpreadRows? spread)
         {
             // Other replicasets lack the indexes that this transaction has made.
-            var planner = new Planner(context.Transaction.EstimateRows) { Indexes = spread is null ? null : context.Spread!.IndexesOf };
-            PlanNode plan = planner.Plan(bound);
+            PlanNode plan = new Planner(context.Transaction.EstimateRows, spread is null ? null : context.Spread).Plan(bound);
             return ExecutablePlan.Compile(
                 spread is null || callsRoutines ? plan : context.Spread!.Distribute(plan, bound, context.Catalog));
         }
