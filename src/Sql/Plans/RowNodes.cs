@@ -6,6 +6,9 @@ namespace Picodata.Sql.Plans;
 /// <summary>Rows for which the condition (over the input's row) is true.</summary>
 public sealed record FilterNode(PlanNode Input, BoundExpression Condition) : PlanNode
 {
+    /// <summary>True when it has a policy of the partitions below. A fragment could not keep that before its other conditions.</summary>
+    public bool HasPolicy { get; init; }
+
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 

@@ -158,7 +158,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         if (!IsStandby && !Options.IsOffline)
         {
             Named.TakeUp(State);
-            Options.Counters.CountPrepared = () => Named.All.Length;
+            Options.Counters.CountPrepared = CountPrepared;
             await IndexRowUpgrade.RunAsync(Database, log, cancel).ConfigureAwait(false);
         }
 
@@ -294,7 +294,15 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         // Prepared transactions lose their locks only until the next engine takes them up. No owner may write their rows meanwhile.
         (Named.All is [] ? null : Options.Shards)?.KeepClaims();
         Named.Close();
-        Options.Counters.CountPrepared = null;
+
+        // The engine of a replica may end after its successor has opened.
+        if (Options.Counters.CountPrepared?.Target == this)
+        {
+            Options.Counters.CountPrepared = null;
+        }
+
         Plans.ClearForNewCatalog();
     }
+
+    private int CountPrepared() => Named.All.Length;
 }

@@ -128,6 +128,8 @@ internal sealed class NamedEnd : IDisposable
     {
         if (result.Outcome != WriteOutcome.Done)
         {
+            // The cause may be the error of an earlier write, such as a lack of memory, which a later commit may not get.
+            elsewhere?.Settle();
             throw Unfit("a row that it writes was changed");
         }
     }

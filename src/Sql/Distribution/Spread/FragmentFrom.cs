@@ -39,6 +39,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             TableScanNode scan => IsSpread(scan.Table) && Scan(scan) is { Rest.Count: 0 } rows ? rows : null,
             PartitionScanNode partitions => PartitionUnion.Of(partitions, text, Of),
             MaterialiseNode kept => Of(kept.Input),
+            FilterNode { HasPolicy: true } => null,
             FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
             ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,
             HashJoinNode { IsNullAware: true } notIn when NotInJoins.MayMeetNull(notIn) => NotIn(notIn),
@@ -139,7 +140,8 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
         }
 
         BoundColumn next = Column(table, index.Parts[range.Equal.Count].Ordinal);
-        if (range.In is { Count: > MostListed } many && next.Type.ArrayOid != 0 && SqlType.ArrayOf(next.Type) is var type
+        SqlType element = next.Type == SqlType.Float4 ? SqlType.Float8 : next.Type; // an array of real would round the values
+        if (range.In is { Count: > MostListed } many && element.ArrayOid != 0 && SqlType.ArrayOf(element) is var type
             && text.CanCarry(type) && text.HaveAllThisVersion)
         {
             conditions.Add($"{text.Column(next)} = ANY ({text.Parameter(new BoundArray(many, IsNested: false, type), type)})");

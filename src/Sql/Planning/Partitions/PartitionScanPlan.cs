@@ -46,9 +46,10 @@ internal sealed class PartitionScanPlan
                 : [.. conditions.Below.Select(condition => planner.Translate(condition, layout))],
             Estimate = estimate,
         };
-        return Conditions.Join(conditions.Above) is { } above
-            ? new Built(new FilterNode(node, planner.Translate(above, layout)) { Estimate = estimate }, layout)
-            : new Built(node, layout);
+        PlanNode rows = Conditions.Join(conditions.Above) is { } above
+            ? new FilterNode(node, planner.Translate(above, layout)) { Estimate = estimate, HasPolicy = conditions.IsPolicyAbove }
+            : node;
+        return new Built(rows, layout);
     }
 
     private static Layout LayoutOf(IEnumerable<BoundExpression> values)

@@ -10,14 +10,13 @@ internal sealed class SplitConditions
     public SplitConditions(BoundTableSource source, IReadOnlyList<BoundExpression> conditions)
     {
         List<BoundExpression> policies = Conditions.Terms(source.Policy);
-        bool isPolicyAbove = false;
         foreach (BoundExpression condition in conditions)
         {
             // A condition that could fail must not see a row that a policy above would hide.
-            bool isBelow = HolderScan.FitsAll(condition, source.Range) && (!isPolicyAbove || Conditions.CannotFail(condition));
+            bool isBelow = HolderScan.FitsAll(condition, source.Range) && (!IsPolicyAbove || Conditions.CannotFail(condition));
             (isBelow ? Below : Above).Add(condition);
             bool isPolicy = policies.Contains(condition);
-            isPolicyAbove |= isPolicy && !isBelow;
+            IsPolicyAbove |= isPolicy && !isBelow;
             Guards += isPolicy && isBelow ? 1 : 0;
         }
     }
@@ -25,6 +24,9 @@ internal sealed class SplitConditions
     public List<BoundExpression> Below { get; } = [];
 
     public List<BoundExpression> Above { get; } = [];
+
+    /// <summary>True when <see cref="Above"/> has a condition of a policy.</summary>
+    public bool IsPolicyAbove { get; }
 
     /// <summary>So many of <see cref="Below"/> are conditions of policies.</summary>
     public int Guards { get; }

@@ -12,6 +12,9 @@ public sealed class FragmentGuardTests
     [InlineData("current_setting('app.role') = 'hr'", true)]
     [InlineData("code <> 5", false)]
     [InlineData("code <> 5", true)]
+    [InlineData("current_setting((select 'app.role' from g limit 1)) = 'hr'", true)]
+    [InlineData("code::text <> concat((select id from g where id = 5))", true)]
+    [InlineData("code::text <> concat((select id from g where id = 5))", false)]
     [InlineData("id > 5", false)]
     [InlineData("id = 7", false)]
     [InlineData("code <> 5", false, "0.2.0")]
@@ -65,6 +68,18 @@ public sealed class FragmentGuardTests
             string sql = $"with w as (select 1) select * from {table} as q guarded by (false)";
             Assert.StartsWith("42601", await twins.RunAsync(sql), StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task A_long_list_is_not_rounded_to_a_real_column()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create table f (id int primary key, r real); create index on f (r)");
+        await twins.RunAsync("insert into f select i, i + 0.1 from generate_series(1, 5000) i");
+        await twins.SpreadAsync();
+        string list = string.Join(", ", Enumerable.Range(1, 101).Select(i => $"{i}.1::float8"));
+
+        Assert.Equal("(0)", await twins.RunAsync($"select count(*) from f where r in ({list})"));
     }
 
     [Fact]
