@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
 
@@ -39,7 +38,7 @@ public static class ExpressionRewriter
         BoundRow x => RewriteRow(x, f),
         BoundField x => One(x.Record, f, out var o) ? x with { Record = o } : x,
         BoundSubquery x => RewriteSubquery(x, f),
-        SubPlanExpression x => RewriteSubPlan(x, f),
+        IPlannedExpression x => x.RewriteOperands(f),
         BoundAggregate x => RewriteAggregate(x, f),
         BoundGrouping x => Changed(x.Arguments, f, out var list) ? x with { Arguments = list } : x,
         BoundWindowCall x => RewriteWindow(x, f),
@@ -60,7 +59,7 @@ public static class ExpressionRewriter
         return One(b, f, out right) | changed;
     }
 
-    private static bool Changed(IReadOnlyList<BoundExpression> list, Func<BoundExpression, BoundExpression?> f, out IReadOnlyList<BoundExpression> result)
+    internal static bool Changed(IReadOnlyList<BoundExpression> list, Func<BoundExpression, BoundExpression?> f, out IReadOnlyList<BoundExpression> result)
     {
         BoundExpression[]? copy = null;
         for (int i = 0; i < list.Count; i++)
@@ -120,16 +119,6 @@ public static class ExpressionRewriter
         }
 
         return changed ? x with { Left = left, Condition = condition } : x;
-    }
-
-    private static SubPlanExpression RewriteSubPlan(SubPlanExpression x, Func<BoundExpression, BoundExpression?> f)
-    {
-        bool changed = Changed([.. x.Bindings.Select(binding => binding.Value)], f, out IReadOnlyList<BoundExpression> values);
-        changed |= Changed(x.Left, f, out IReadOnlyList<BoundExpression> left);
-        BoundExpression? condition = Optional(x.Condition, f);
-        return changed || !ReferenceEquals(condition, x.Condition)
-            ? x with { Bindings = [.. x.Bindings.Select((one, i) => one with { Value = values[i] })], Left = left, Condition = condition }
-            : x;
     }
 
     private static BoundAggregate RewriteAggregate(BoundAggregate x, Func<BoundExpression, BoundExpression?> f)

@@ -30,9 +30,20 @@ public sealed record OuterBinding(int Cell, BoundExpression Value);
 /// <param name="Type">Type of the value.</param>
 public sealed record SubPlanExpression(
     SubqueryKind Kind, PlanNode Plan, IReadOnlyList<OuterBinding> Bindings, IReadOnlyList<BoundExpression> Left, IReadOnlyList<BoundLocal> Columns,
-    BoundExpression? Condition, ComparisonOperator? Comparison, SqlType Type) : BoundExpression(Type)
+    BoundExpression? Condition, ComparisonOperator? Comparison, SqlType Type) : BoundExpression(Type), IPlannedExpression
 {
     public bool Equals(SubPlanExpression? other) => ReferenceEquals(this, other);
 
     public override int GetHashCode() => RuntimeHelpers.GetHashCode(this);
+
+    BoundExpression IPlannedExpression.RewriteOperands(Func<BoundExpression, BoundExpression?> replace)
+    {
+        BoundExpression[] bound = [.. Bindings.Select(binding => binding.Value)];
+        bool changed = ExpressionRewriter.Changed(bound, replace, out IReadOnlyList<BoundExpression> values);
+        changed |= ExpressionRewriter.Changed(Left, replace, out IReadOnlyList<BoundExpression> left);
+        BoundExpression? condition = Condition is null ? null : ExpressionRewriter.Rewrite(Condition, replace);
+        return changed || !ReferenceEquals(condition, Condition)
+            ? this with { Bindings = [.. Bindings.Select((one, i) => one with { Value = values[i] })], Left = left, Condition = condition }
+            : this;
+    }
 }
