@@ -85,7 +85,7 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
             guards--;
         }
 
-        // A place plans a join anew, and may reorder its conditions. So it must know which of them are the policy's.
+        // A place plans a join again, and may reorder its conditions. So it must know which of them are the policy's.
         // Release 0.2.0 lacks the clause, but gets only plain comparisons, which tell nothing of a row.
         if (scan.HasPolicy && !text.IsAlone && guarding > 0 && text.HaveAllThisVersion)
         {
