@@ -34,7 +34,7 @@ int Help()
           build              build everything (Release)
           test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
           test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
-          test turn N        the tests of `test ci` that take turns: the commit's hash selects a turn from 0 to 3, and this runs another
+          test turn N        the tests of `test ci` that take turns: the commit's hash selects a turn from 0 to 5, and this runs another
           test slice [MIN]   the long tests that this commit's hash selects, shortened, for 2 minutes or MIN; `test ci` ends with them
           test long          the long tests (kill -9 loops, hot copies, fuzzing, damage); those whose programs are missing are skipped
           test all           all tests; `all` and `long` show progress, and a second run on the same commit skips what has passed
@@ -165,10 +165,10 @@ List<Outcome> RunForCi(List<string> filter)
     return [.. Task.WhenAll(suites[..^1].Select(suite => Task.Run(() => RunSuite(suite)))).Result, RunSuite(suites[^1])];
 }
 
-// All end-to-end tests together would take CI past its hour, so the classes with the trait "turn" run for one commit in four.
+// All end-to-end tests together would take CI past its hour, so the classes with the trait "turn" run for one commit in six.
 IEnumerable<string> WithoutOtherTurns()
 {
-    const int turns = 4;
+    const int turns = 6;
     int own = Convert.ToInt32(Output("git", "rev-parse", "HEAD")[..6], 16) % turns;
     Console.WriteLine($"this commit has turn {own}");
     return Enumerable.Range(0, turns).Where(other => other != own).SelectMany(other => new[] { "-trait-", $"turn={other}" });

@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd;
 /// docs/operate/directory-copies.md: what <c>rsync -r</c> of a directory holds, and what a backup says that it leaves out.
 /// </summary>
 [Trait("speed", "slow")]
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class DirectoryCopyTests : IDisposable
 {
     private const string LargeRow = "INSERT INTO t VALUES (0, repeat('x', 2000000))";

@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>The commands of docs/operate/standby.md.</summary>
 [Trait("speed", "slow")]
-[Trait("turn", "2")]
+[Trait("turn", "4")]
 public sealed class StandbyTests : IDisposable
 {
     private const string Status = "picodata status --peer s1:3301", Total = "SELECT count(*) || ' ' || sum(balance) FROM accounts";

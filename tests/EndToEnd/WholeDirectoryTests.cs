@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>Directories that people copy, restore and clean up: each serves all that was committed, or tells what is wrong and what to type; and that works.</summary>
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class WholeDirectoryTests : IDisposable
 {
     private const string Content = "SELECT count(*) FROM t";

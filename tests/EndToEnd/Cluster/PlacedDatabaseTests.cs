@@ -9,7 +9,7 @@ using static Picodata.EndToEnd.Cluster.ScenarioCluster;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>A database at one of three replicasets of real processes (docs/operate/placement.md). The rebalancer is off.</summary>
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class PlacedDatabaseTests : IAsyncLifetime
 {
     /// <summary>The users and the entries move at once, and the accounts bucket by bucket.</summary>

@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Real instances find damage, and repair it when no acknowledged commit can be lost (docs/operate/scrubbing.md).</summary>
 [Trait("speed", "slow")]
-[Trait("turn", "2")]
+[Trait("turn", "4")]
 public sealed class RepairTests : IDisposable
 {
     private const string Needle = "a-needle-in-the-log", Value = "SELECT v FROM t WHERE id = 1";

@@ -9,7 +9,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// Reads of spread tables under <c>read_preference</c> (docs/operate/sharding.md#reading-on-replicas). The home is i1 with its replica i2,
 /// and the owner is i3 with its replica i4. The instance i5 has no rows.
 /// </summary>
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class ReplicaReadTests : IAsyncLifetime
 {
     private MixedCluster cluster = null!;

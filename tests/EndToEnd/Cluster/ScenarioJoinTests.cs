@@ -6,7 +6,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Joining under difficulties: the cases of docs/internals/scenarios.md, with real processes.</summary>
-[Trait("turn", "2")]
+[Trait("turn", "4")]
 public sealed class ScenarioJoinTests : IDisposable
 {
     private const string Uuids = "SELECT uuid FROM _pico_instance ORDER BY raft_id";

@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>
 /// A replicaset of real processes is lost for good, and <c>picodata settle</c> goes on without it (docs/operate/lost-replicaset.md).
 /// </summary>
-[Trait("turn", "2")]
+[Trait("turn", "4")]
 public sealed class SettleTests : IDisposable
 {
     private const string Lost = "default_3";

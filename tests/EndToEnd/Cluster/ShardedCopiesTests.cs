@@ -5,7 +5,7 @@ namespace Picodata.EndToEnd;
 /// <summary>A sharded cluster comes back from the directories that are left of it.</summary>
 [Trait("speed", "slow")]
 [Trait("peer", "rsync")]
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class ShardedCopiesTests : IAsyncLifetime
 {
     /// <summary>It changes rows at both replicasets, and keeps their sum.</summary>

@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>An owner gives many new rows the values of a sequence with CACHE 1 that a session would give them.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class BulkDrawTests(DirectCluster cluster) : IAsyncLifetime
 {
     private string s = "";

@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Joins and subqueries are direct with and without keys, and give what the home gives.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
-[Trait("turn", "2")]
+[Trait("turn", "5")]
 public sealed class DirectJoinTests(DirectCluster cluster)
 {
     private static readonly string[] WithKeys =
