@@ -6,7 +6,7 @@ using Picodata.Core;
 namespace Picodata.Cluster;
 
 /// <summary>
-/// The library's write-ahead log with four holes closed (DotNext 6.12.0; each has a test that fails without its guard).
+/// The library's write-ahead log with five holes closed (DotNext 6.12.0; each has a test that fails without its guard).
 ///
 /// G1 A follower's entries are on disk before it answers for them. The library answers first and flushes behind; a leader counts the answer, so
 ///    that the death of all voters at once loses what was acknowledged.
@@ -15,6 +15,8 @@ namespace Picodata.Cluster;
 /// G3 <see cref="CloseAsync"/> waits for appends and reads. The library frees its native pages under them, which crashes the process.
 /// G4 A follower keeps the entries that it has, and flushes before it replaces one. The library rewrites every entry that is sent again,
 ///    and drops those after it. It also loses track of what is unflushed when a request is interrupted, which leaves holes on the disk.
+/// G5 A follower that refuses a snapshot without a later term has committed all of it, so the leader goes on after it. The library
+///    sends it again for ever when the answer to its first transfer was lost.
 ///
 /// Only <see cref="IAuditTrail{T}"/> is implemented anew: <see cref="IPersistentState"/> has a setter that no other assembly can implement.
 /// </summary>
@@ -58,7 +60,13 @@ internal sealed class GuardedLog(WriteAheadLog.Options options, IStateMachine ma
         ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
     {
         using (calls.Enter())
-            return await ReadAsync(reader, startIndex, endIndex, token).ConfigureAwait(false);
+        {
+            return await ReadAsync(
+                reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender
+                    ? (ILogEntryConsumer<IRaftLogEntry, TResult>)(object)new SnapshotSender(sender, ((IPersistentState)this).Term)
+                    : reader,
+                startIndex, endIndex, token).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Disposes of a log that may still be in use.</summary>
@@ -95,6 +103,22 @@ internal sealed class GuardedLog(WriteAheadLog.Options options, IStateMachine ma
     {
         using LogEntryReader reader = await ReadAsync(index, index, token).ConfigureAwait(false);
         return reader[0].Term;
+    }
+
+    /// <summary>G5. Its answer counts towards no commit, and the next request checks the follower's log as always.</summary>
+    private sealed class SnapshotSender(ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> sender, long term)
+        : ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>>
+    {
+        public async ValueTask<Result<ReplicationStatus>> ReadAsync<TEntry, TList>(
+            TList entries, long? snapshotIndex, CancellationToken token)
+            where TEntry : IRaftLogEntry
+            where TList : IReadOnlyList<TEntry>
+        {
+            Result<ReplicationStatus> answer = await sender.ReadAsync<TEntry, TList>(entries, snapshotIndex, token).ConfigureAwait(false);
+            return snapshotIndex is not null && answer.Value.Result == HeartbeatResult.Rejected && answer.Term <= term
+                ? answer with { Value = answer.Value with { Result = HeartbeatResult.Replicated } }
+                : answer;
+        }
     }
 }
 

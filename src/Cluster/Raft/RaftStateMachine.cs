@@ -57,6 +57,9 @@ internal sealed class RaftStateMachine(string directory, IFileSystem files, IClu
     {
         CatalogSnapshot.Restore(machine, ReadAll(files, snapshotFile.FullName));
         sink.Restored(machine.Image);
+
+        // So all voters take their snapshots at the same entries. A later one of another term would make this voter refuse appends.
+        (commands, bytes) = (0, 0);
         return ValueTask.CompletedTask;
     }
 

@@ -135,7 +135,7 @@ internal sealed class RaftTransport(RaftEndPoint self, IPeerNetwork network, Tim
             RemoteEndPoint = remote;
             ConnectionClosed = over.Token;
             Transport = this;
-            Input = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: BlockBytes, leaveOpen: true));
+            Input = new UnendingReader(PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: BlockBytes, leaveOpen: true)));
             Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(minimumBufferSize: BlockBytes, leaveOpen: true));
         }
 

@@ -98,7 +98,23 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// <summary>Completes with the cause when the log, the applier or a change of role failed; the voter is dead then.</summary>
     public Task<Exception> Failure => failure.Task;
 
-    public bool IsLeader => !cluster.LeadershipToken.IsCancellationRequested;
+    public bool IsLeader => !Leadership.IsCancellationRequested;
+
+    /// <summary>Cancelled while this voter does not lead.</summary>
+    private CancellationToken Leadership
+    {
+        get
+        {
+            try
+            {
+                return cluster.LeadershipToken;
+            }
+            catch (System.Diagnostics.UnreachableException)
+            {
+                return new CancellationToken(canceled: true); // a change of role has failed, which Failure reports
+            }
+        }
+    }
 
     private bool IsElected => Volatile.Read(ref isDisposed) == 0 && cluster.Leader is { IsRemote: false };
 
@@ -192,7 +208,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// </summary>
     public async ValueTask<bool> BarrierAsync(CancellationToken cancel)
     {
-        CancellationToken reign = cluster.LeadershipToken;
+        CancellationToken reign = Leadership;
         if (reign.IsCancellationRequested)
             return false;
         try

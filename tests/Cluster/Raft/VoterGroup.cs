@@ -25,11 +25,17 @@ internal sealed class VoterGroup : IAsyncDisposable
 
     public RaftGuards Guards { get; init; } = RaftGuards.All;
 
+    /// <summary>Wraps each stream that a voter accepts.</summary>
+    public Func<Stream, Stream> Incoming { get; set; } = stream => stream;
+
+    /// <summary>Called when a voter has restored a snapshot, before it answers.</summary>
+    public Action OnRestore { get; set; } = () => { };
+
     public string NewDirectory() => Path.Combine(root, (generation++).ToString(System.Globalization.CultureInfo.InvariantCulture));
 
     public async Task<VoterNode> StartAsync(RaftEndPoint self, string directory, bool found)
     {
-        var node = new VoterNode();
+        var node = new VoterNode { Group = this };
         var options = new RaftVoterOptions(directory, self, found) { Timing = Timing, Snapshots = Snapshots, Guards = Guards };
         node.Directory = directory;
         node.Voter = await RaftVoter.StartAsync(options, node, Files, Network.From(self.Address), TestLog.For(self.Address), CancellationToken.None);
@@ -203,6 +209,8 @@ internal sealed class VoterNode : ICatalogSink, IPeerService
     private readonly List<(long Index, ulong Hash)> history = [];
     private volatile CatalogImage image = CatalogImage.Empty;
 
+    public VoterGroup? Group { get; init; }
+
     public RaftVoter Voter { get; set; } = null!;
 
     public string Directory { get; set; } = "";
@@ -238,6 +246,7 @@ internal sealed class VoterNode : ICatalogSink, IPeerService
     {
         Restores++;
         image = next;
+        Group?.OnRestore();
     }
 
     void ICatalogSink.VotersChanged(System.Collections.Immutable.ImmutableArray<RaftEndPoint> voters) => Voters = voters;
@@ -245,5 +254,6 @@ internal sealed class VoterNode : ICatalogSink, IPeerService
     ValueTask<ReadOnlyMemory<byte>> IPeerService.CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
         throw new PeerException(PeerFailure.Refused, "no procedures here");
 
-    Task IPeerService.ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) => Voter.Transport.ServeAsync(opening, stream, cancel);
+    Task IPeerService.ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        Voter.Transport.ServeAsync(opening, Group?.Incoming(stream) ?? stream, cancel);
 }
