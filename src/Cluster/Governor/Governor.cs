@@ -14,6 +14,7 @@ namespace Picodata.Cluster;
 /// G4 Who is primary decides nothing else: there is no automatic fail-back; after a failover the target is the new primary.
 /// G5 No step lowers the number of in-sync copies except an election (which keeps those that answered), and an expel that an administrator asked for.
 /// G6 A primary that cannot write, and says so, is relieved by an in-sync member that can, when so many members can write as commits need; else it stays, for who reads.
+/// G7 A member that is being expelled becomes primary when no other member in sync can. Those that stay then copy its rows, and take over.
 /// </summary>
 public static class Governor
 {
@@ -76,8 +77,16 @@ public static class Governor
         public bool CanWrite(string name) => Sight(name) is { } sight && sight.Report.UnwritableFor == TimeSpan.Zero;
 
         /// <summary>Could be primary: wanted Online, alive, with rows that can be continued.</summary>
-        public bool CanRule(string name) =>
-            Row(name)?.TargetState.Variant == StateVariant.Online && IsAlive(name) && Sight(name)!.Report.Role is not (ReplicationRole.NeedsCopy or ReplicationRole.Stopped);
+        public bool CanRule(string name) => Row(name)?.TargetState.Variant == StateVariant.Online && HasRows(name);
+
+        /// <summary>G7. False once this process is the primary.</summary>
+        public bool MustPassRowsOn(string name) =>
+            Row(name) is { TargetState.Variant: StateVariant.Expelled } row && HasRows(name)
+            && (Model.Reigns[row.ReplicasetName].Primary != name || row.SyncIncarnation != row.TargetState.Incarnation)
+            && Model.MembersOf(row.ReplicasetName).Any(other => other.TargetState.Variant != StateVariant.Expelled);
+
+        private bool HasRows(string name) =>
+            IsAlive(name) && Sight(name)!.Report.Role is not (ReplicationRole.NeedsCopy or ReplicationRole.Stopped);
     }
 
     private static IEnumerable<GovernorStep> RaftSteps(View view)
@@ -177,7 +186,8 @@ public static class Governor
             : Election(view, reign, reason, able);
     }
 
-    private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason) => Election(view, reign, reason, [.. reign.InSync.Where(view.CanRule)]);
+    private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason) =>
+        Election(view, reign, reason, [.. reign.InSync.Where(reign.InSync.Any(view.CanRule) ? view.CanRule : view.MustPassRowsOn)]);
 
     private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason, ImmutableArray<string> ask)
     {

@@ -380,4 +380,20 @@ public sealed class GovernorTests
             "replicaset default_1 has 1 of 2 members: default_2_1 shares REGION=US; start an instance that has none of REGION=US, ZONE=1; tier option `survive: zone` would allow members of a replicaset to differ in ZONE only (it is read when instances join)",
             text);
     }
+
+    [Fact]
+    public void The_only_member_in_sync_rules_again_after_a_restart_although_it_is_being_expelled()
+    {
+        const string Leaving = "default_1_1";
+        ClusterBuilder builder = Pair().Reign("default_1", 2, Leaving);
+        IEnumerable<GovernorStep.Elect> Elections() =>
+            Steps(builder, builder.See(builder.Sight(Leaving), builder.Sight("default_1_2", role: ReplicationRole.NeedsCopy)))
+                .OfType<GovernorStep.Elect>();
+
+        builder.State(Leaving, StateVariant.Online, StateVariant.Expelled, targetIncarnation: 2);
+        Assert.Equal([Leaving], Assert.Single(Elections()).Ask);
+
+        builder.State(Leaving, StateVariant.Online, StateVariant.Expelled, targetIncarnation: 2, sync: 2);
+        Assert.Empty(Elections());
+    }
 }

@@ -60,6 +60,29 @@ public sealed class ScenarioExpelTests : IDisposable
         Assert.Contains("it holds the schema", output);
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task The_only_member_in_sync_passes_its_rows_on_after_a_restart()
+    {
+        InstanceProcess home = await cluster.StartAsync("i1", "--init-replication-factor", "1");
+        await cluster.StartAsync("i2");
+        InstanceProcess leaving = await cluster.StartAsync("i3");
+        InstanceProcess heir = await cluster.StartAsync("i4", "--replicaset-name", "default_3");
+        await ScenarioCluster.OnlineAsync(home, 4);
+        await heir.StopAsync();
+        await ScenarioCluster.PatientlyAsync(home, "CREATE SCHEMA s; ALTER SCHEMA s SET REPLICASET default_3");
+        await ScenarioCluster.PatientlyAsync(home, "CREATE TABLE s.t (id int PRIMARY KEY); INSERT INTO s.t SELECT generate_series(1, 100)");
+        Assert.Equal(1, (await ScenarioCluster.CommandAsync(home, "expel", "default_3_1", "--force", "--timeout", "2")).ExitCode);
+        await ScenarioCluster.WaitAsync(home, "SELECT count(*) FROM _pico_instance WHERE target_state::text LIKE '%Expelled%'", "1");
+
+        leaving.Kill();
+        leaving.Launch();
+        heir.Launch();
+
+        await EndsAsync(leaving);
+        Assert.Equal(100L, await ScenarioCluster.PatientlyAsync(home, "SELECT count(*) FROM s.t"));
+    }
+
     private static async Task EndsAsync(InstanceProcess instance)
     {
         await Poll.UntilAsync(() => instance.HasExited, $"{instance.Directory} exits", seconds: 30, detail: () => instance.LogTail());
