@@ -50,7 +50,7 @@ public sealed class ReplicasetRecovery
     /// <summary>The catalog's word that an instance rules its replicaset alone.</summary>
     /// <param name="lsn">Where its rows end.</param>
     /// <param name="hasStrays">Its rows of other replicasets' buckets are to be deleted.</param>
-    public static ProposalBuilder Propose(ClusterModel model, InstanceRow instance, long lsn, bool hasStrays = false)
+    public static ProposalBuilder Propose(ClusterModel model, InstanceRow instance, long lsn, bool hasStrays)
     {
         ReignRow reign = model.Reigns[instance.ReplicasetName];
         ProposalBuilder rows = StepExecution.PutReign(

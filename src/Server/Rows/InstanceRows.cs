@@ -147,7 +147,14 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
         try
         {
             var model = ClusterModel.From(await member.Catalog.ReadBarrierAsync(stop));
-            return MayGoOn(model) && (await member.Catalog.ProposeAsync(ReplicasetRecovery.Propose(model, member.Self, old.Position.Lsn).Build(here.Chance.NextUuid()), stop)).IsApplied;
+            if (!MayGoOn(model))
+            {
+                return false;
+            }
+
+            // The copy may be from before the replicaset was drained.
+            ProposalBuilder reign = ReplicasetRecovery.Propose(model, member.Self, old.Position.Lsn, hasStrays: old.SharesRows);
+            return (await member.Catalog.ProposeAsync(reign.Build(here.Chance.NextUuid()), stop)).IsApplied;
         }
         catch (Exception nobody) when (nobody is CatalogUnavailableException or PeerException)
         {

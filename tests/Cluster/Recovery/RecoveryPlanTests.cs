@@ -129,7 +129,7 @@ public sealed class RecoveryPlanTests
             ReplicasetRecovery.Make([Hearing(leader, "default_1_1"), .. members])!.Text(Now));
 
         ReignRow reign = builder.Model.Reigns["default_2"];
-        builder.Apply(ReplicasetRecovery.Propose(builder.Model, builder.Model.Instances["default_2_2"], 480));
+        builder.Apply(ReplicasetRecovery.Propose(builder.Model, builder.Model.Instances["default_2_2"], 480, hasStrays: false));
         Assert.Equal((reign.Term + 1, "default_2_2", "default_2_2"), (builder.Model.Reigns["default_2"].Term, builder.Model.Reigns["default_2"].Primary, string.Join(' ', builder.Model.Reigns["default_2"].InSync)));
     }
 

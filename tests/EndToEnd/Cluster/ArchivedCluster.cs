@@ -98,16 +98,22 @@ internal sealed partial class ArchivedCluster : IAsyncDisposable
     /// <summary>Replaces an instance's directory by its copy, and returns the plan of <c>recover</c> with its bare command.</summary>
     public async Task<(string Plan, string[] Execute)> PlanReturnAsync(string name, string copy, params string[] flags)
     {
-        InstanceProcess instance = Processes[name];
-        instance.Kill();
-        System.IO.Directory.Delete(instance.Directory, recursive: true);
-        System.IO.Directory.Move(Directory.Sub(copy), instance.Directory);
-        instance.Launch();
+        Return(name, copy);
         string[] recover = ["recover", "--peer", Home.IprotoAddress];
         string plan = "";
         await Processes.UntilAsync("recover has a plan", async () =>
             PlanId().IsMatch(plan = (await Peer.RunAsync(InstanceProcess.Program, [.. recover, .. flags])).Output));
         return (plan, [.. recover, "--execute", PlanId().Match(plan).Groups[1].Value]);
+    }
+
+    /// <summary>Replaces an instance's directory with a copy, and launches it there.</summary>
+    public void Return(string name, string copy)
+    {
+        InstanceProcess instance = Processes[name];
+        instance.Kill();
+        System.IO.Directory.Delete(instance.Directory, recursive: true);
+        System.IO.Directory.Move(Directory.Sub(copy), instance.Directory);
+        instance.Launch();
     }
 
     /// <summary>The first answer to a query; a recovered cluster needs a moment until all replicasets serve.</summary>

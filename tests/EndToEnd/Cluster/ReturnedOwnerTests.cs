@@ -6,7 +6,7 @@ namespace Picodata.EndToEnd;
 /// <summary>One owner comes back from an older copy of its directory, and the home has gone on meanwhile.</summary>
 [Trait("speed", "slow")]
 [Trait("peer", "rsync")]
-[Trait("turn", "2")]
+[Trait("turn", "4")]
 public sealed class ReturnedOwnerTests : IAsyncDisposable
 {
     private const string Fill = "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT g, 0 FROM generate_series(1, 300) g";
@@ -34,6 +34,21 @@ public sealed class ReturnedOwnerTests : IAsyncDisposable
         Assert.Equal("300 300", await cluster.AnswerAsync(cluster.Home, Count));
         await WeighAsync("1", "> 900");
         Assert.Equal("300 300", await cluster.AnswerAsync(cluster.Home, Count));
+    }
+
+    /// <summary>It has no rows that could be missing, so it goes on without <c>recover</c>.</summary>
+    [Fact]
+    public async Task A_drained_owner_loses_the_rows_of_its_copy()
+    {
+        await CopyAsync(replicasets: 3);
+        await Peer.PicodataAsync(0, ["drain", "default_2", "--peer", cluster.Home.IprotoAddress]);
+        await cluster.Home.ScalarAsync("DELETE FROM t WHERE id > 100");
+
+        cluster.Return("i2", "i2-copy");
+        await Cluster.ScenarioCluster.LoggedAsync(cluster.Home, "old rows of table t were deleted");
+
+        await WeighAsync("1", "> 900");
+        Assert.Equal("100 100", await cluster.AnswerAsync(cluster.Home, Count));
     }
 
     [Fact]

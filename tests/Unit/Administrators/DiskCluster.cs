@@ -178,7 +178,7 @@ internal sealed class DiskCluster(DiskMachines machines, IReadOnlyList<DiskInsta
     /// <summary>The catalog's word that an instance goes on with the rows that it has, although it may have acknowledged more.</summary>
     public async Task GoOnAsync(DiskInstance member)
     {
-        await ProposeAsync(ReplicasetRecovery.Propose(Model, member.Self, member.Sight(null).Position!.Value.Lsn));
+        await ProposeAsync(ReplicasetRecovery.Propose(Model, member.Self, member.Sight(null).Position!.Value.Lsn, hasStrays: false));
         if (member.OldRows is not null)
         {
             await member.TrustRowsAsync();
