@@ -79,7 +79,8 @@ public static class BucketAssignment
     public static ProposalBuilder Claim(ClusterModel model, string tier)
     {
         ProposalBuilder rows = new ProposalBuilder(model).ChangeTopology().PutProperty(ClusterModel.TablesKey(tier), 1);
-        foreach (string owner in model.Buckets.Where(row => row.Tier == tier).SelectMany(row => new[] { row.CurrentReplicaset, row.Owner }).Distinct(StringComparer.Ordinal))
+        foreach (string owner in model.Buckets.Where(row => row.Tier == tier).SelectMany(row => new[] { row.CurrentReplicaset, row.Owner })
+            .Where(name => IsOf(model, tier, name)).Distinct(StringComparer.Ordinal))
         {
             rows.PutProperty(ClusterModel.RowsKey(owner), 1);
         }

@@ -45,6 +45,10 @@ public sealed class TierBucketsTests
         Assert.Equal(new GovernorStep.AssignBuckets("hot"), BucketStep());
         builder.Apply(BucketAssignment.Propose(new ProposalBuilder(builder.Model), builder.Model, builder.Model.Tiers["hot"]));
         Assert.Equal("hot_2", Assert.Single(BucketAssignment.PlacesIn(builder.Model, "hot")).Owner);
+
+        // The buckets still name the one that has left.
+        builder.Apply(BucketAssignment.Claim(builder.Model, "hot"));
+        Assert.False(LostReplicaset.IsLost(builder.Model, "hot_1"));
     }
 
     [Fact]
