@@ -57,7 +57,8 @@ public interface IBucketPlan : ITierPlaces, IPlacements
 
     /// <summary>Takes down how far it is; called again and again, mostly with nothing new.</summary>
     /// <param name="arrived">By tier, buckets whose rows are where they are wanted, those of all tables.</param>
-    ValueTask NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> arrived, CancellationToken cancel);
+    /// <returns>Why something could not be recorded, or null.</returns>
+    ValueTask<string?> NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> arrived, CancellationToken cancel);
 }
 
 /// <summary>
@@ -83,6 +84,9 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
 
     /// <summary>The space of an obstacle that concerns all tables of a placement.</summary>
     private const uint NoTable = 0;
+
+    /// <summary>The target of an obstacle that keeps a note out of the catalog.</summary>
+    private const string Catalog = "";
 
     private static readonly Task Never = new TaskCompletionSource().Task;
 
@@ -176,7 +180,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
             }
         }
 
-        foreach ((uint, string) stale in refused.Keys.Where(key => key.Space == NoTable && !closed.Contains(key.To)))
+        foreach ((uint, string) stale in refused.Keys.Where(key => key.Space == NoTable && key.To != Catalog && !closed.Contains(key.To)))
         {
             refused.TryRemove(stale, out _);
         }
@@ -187,10 +191,15 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     /// <summary>The next buckets of a table that are elsewhere than they should be, all from one place to another, and all the others; null when there are none, or it is left alone.</summary>
     private (List<int> Buckets, IEnumerable<int> Next, string From, string To)? Next(SpreadTable table, TierBuckets wanted)
     {
-        int most = (int)Math.Clamp(rowsAtOnce * table.BucketCount / Math.Max(1, rows.EstimateRows(table)), 1, table.BucketCount);
         var buckets = new List<int>();
         (string From, string To)? way = null;
         List<(BucketRange Range, string From)> misplaced = [.. Misplaced(wanted.Wanted, rows.RangesOf(table)).Where(one => wanted.OnlyFrom is null || wanted.OnlyFrom == one.From)];
+        if (misplaced.Count == 0)
+        {
+            return null; // The estimate would send a question to the table's owners.
+        }
+
+        int most = (int)Math.Clamp(rowsAtOnce * table.BucketCount / Math.Max(1, rows.EstimateRows(table)), 1, table.BucketCount);
         foreach ((BucketRange range, string from) in misplaced)
         {
             if (way is null && !IsLeftAlone(table, range.Owner))
@@ -288,7 +297,15 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     {
         notedAt = time.GetTimestamp();
         ILookup<string, SpreadTable> tables = rows.Tables.Where(table => table.Replicaset is null).ToLookup(table => table.Tier);
-        await plan.NoteAsync(wanted.ToDictionary(pair => pair.Key, pair => Arrived(pair.Value.Wanted, tables[pair.Key])), cancel).ConfigureAwait(false);
+        var arrived = wanted.ToDictionary(pair => pair.Key, pair => Arrived(pair.Value.Wanted, tables[pair.Key]));
+        if (await plan.NoteAsync(arrived, cancel).ConfigureAwait(false) is { } obstacle)
+        {
+            NoteObstacle(NoTable, Catalog, obstacle);
+        }
+        else
+        {
+            refused.TryRemove((NoTable, Catalog), out _);
+        }
     }
 
     /// <summary>Ranges that are where they are wanted, of all tables.</summary>

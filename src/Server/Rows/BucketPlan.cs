@@ -86,7 +86,7 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     }
 
     /// <inheritdoc/>
-    public async ValueTask NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> arrived, CancellationToken cancel)
+    public async ValueTask<string?> NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> arrived, CancellationToken cancel)
     {
         var ranges = arrived.ToDictionary(pair => pair.Key, pair => (IReadOnlyCollection<(long, long, string)>)[.. pair.Value.Select(range => ((long)range.First, (long)range.Last, range.Owner))], StringComparer.Ordinal);
         ClusterModel model = ClusterModel.From(catalog.Image);
@@ -94,16 +94,26 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
 
         // A replicaset without rows can be expelled, and nobody could ask it for its decisions then.
         string[] empty = [.. BucketAssignment.Emptied(model, ranges, holdings)];
-        string[] needed = [.. model.OtherHolders.Except(empty), .. empty.Length == 0 ? [] : await FindDeciders(empty, cancel)];
+        string[] deciders = empty.Length == 0 ? [] : await FindDeciders(empty, cancel);
+        string[] needed = [.. model.OtherHolders.Except(empty), .. deciders];
+        string? obstacle = deciders.Length == 0 ? null
+            : $"{string.Join(", ", deciders)} cannot be released yet: another replicaset does not answer, "
+                + "or waits for its decision (see _pico_in_doubt)";
         Holdings Keeping(Holdings found) => found with { Replicasets = [.. found.Replicasets, .. needed] };
         if (BucketAssignment.Note(model, ranges, Keeping(holdings)).IsEmpty)
         {
-            return;
+            return obstacle;
         }
 
         // a table that is being made has its places already, and nobody sees it yet
         using IDisposable? held = await holdTables(cancel);
-        if (held is not null && BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, Keeping(await look(cancel))) is { IsEmpty: false } rows)
+        if (held is null)
+        {
+            return "moved buckets cannot be recorded while a transaction that has changed definitions is open "
+                + "(see pg_stat_activity and pg_prepared_xacts)";
+        }
+
+        if (BucketAssignment.Note(ClusterModel.From(catalog.Image), ranges, Keeping(await look(cancel))) is { IsEmpty: false } rows)
         {
             try
             {
@@ -118,6 +128,8 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
                 throw;
             }
         }
+
+        return obstacle;
     }
 
     private static BucketRange[] Ranges(IEnumerable<BucketRow> rows) => [.. rows.Select(row => new BucketRange((int)row.Start, (int)row.End, row.Owner))];

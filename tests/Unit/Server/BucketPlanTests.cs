@@ -13,6 +13,7 @@ public sealed class BucketPlanTests
     private readonly LateCatalog catalog;
     private readonly BucketPlan plan;
     private string[] deciders = [];
+    private IDisposable? hold = Stream.Null;
 
     public BucketPlanTests()
     {
@@ -20,7 +21,7 @@ public sealed class BucketPlanTests
         cluster.Join(2);
         ReplicasetRow ready = cluster.Model.Replicasets["default_2"] with { State = ReplicasetState.Ready };
         catalog = new LateCatalog(cluster.Apply(new ProposalBuilder(cluster.Model).Put(ready)));
-        plan = new BucketPlan(catalog, new Chance(new Random(2)), new Pulse(), _ => new(new Holdings([], [])), _ => new(new MemoryStream()))
+        plan = new BucketPlan(catalog, new Chance(new Random(2)), new Pulse(), _ => new(new Holdings([], [])), _ => new(hold))
         {
             FindDeciders = (empty, _) => Task.FromResult<string[]>([.. empty.Intersect(deciders)]),
         };
@@ -31,12 +32,23 @@ public sealed class BucketPlanTests
     {
         await plan.ClaimAtAsync("default_2", CancellationToken.None);
         deciders = ["default_2"];
-        await NoteAsync();
+        Assert.StartsWith("default_2 cannot be released yet", await NoteAsync(), StringComparison.Ordinal);
         Assert.True(cluster.Model.HoldsRows("default_2"));
 
         deciders = [];
-        await NoteAsync();
+        Assert.Null(await NoteAsync());
         Assert.False(cluster.Model.HoldsRows("default_2"));
+    }
+
+    [Fact]
+    public async Task An_open_change_of_definitions_is_named_when_it_holds_a_note_up()
+    {
+        hold = null;
+        Assert.Null(await NoteAsync());
+        await plan.ClaimAtAsync("default_2", CancellationToken.None);
+
+        Assert.Contains("has changed definitions", await NoteAsync(), StringComparison.Ordinal);
+        Assert.True(cluster.Model.HoldsRows("default_2"));
     }
 
     [Fact]
@@ -54,5 +66,6 @@ public sealed class BucketPlanTests
         Assert.True(cluster.Model.HoldsRows("default_2"));
     }
 
-    private Task NoteAsync() => plan.NoteAsync(new Dictionary<string, IReadOnlyList<BucketRange>>(), CancellationToken.None).AsTask();
+    private Task<string?> NoteAsync() =>
+        plan.NoteAsync(new Dictionary<string, IReadOnlyList<BucketRange>>(), CancellationToken.None).AsTask();
 }

@@ -50,6 +50,38 @@ public sealed class BucketMoverTests
     }
 
     [Fact]
+    public async Task What_keeps_a_note_out_of_the_catalog_is_an_obstacle_until_a_note_gets_in()
+    {
+        var world = new World(1, 0) { NoteObstacle = "a transaction is open" };
+        var mover = new BucketMover(world, world, world.Time, NullLogger.Instance);
+        while (!world.IsDone)
+        {
+            world.Time.Advance(await mover.StepAsync(CancellationToken.None));
+        }
+
+        Assert.Equal(["a transaction is open"], mover.Obstacles);
+        world.NoteObstacle = null;
+        await mover.StepAsync(CancellationToken.None);
+        Assert.Empty(mover.Obstacles);
+    }
+
+    /// <summary>An estimate asks the table's owners.</summary>
+    [Fact]
+    public async Task Tables_that_are_in_their_place_are_not_estimated()
+    {
+        var world = new World(1, 0);
+        var mover = new BucketMover(world, world, world.Time, NullLogger.Instance);
+        while (!world.IsDone)
+        {
+            world.Time.Advance(await mover.StepAsync(CancellationToken.None));
+        }
+
+        int before = world.Estimates;
+        await mover.StepAsync(CancellationToken.None);
+        Assert.Equal(before, world.Estimates);
+    }
+
+    [Fact]
     public async Task Nothing_moves_while_nothing_is_wanted()
     {
         var world = new World(1, 0) { Places = [] };
@@ -221,7 +253,13 @@ public sealed class BucketMoverTests
             return [.. Enumerable.Range(1, Buckets).Where(last => last == Buckets || owners[last] != owners[last - 1]).Select(last => (last, owners[last - 1]))];
         }
 
-        public long EstimateRows(SpreadTable table) => table.SpaceId % 2 == 0 ? 0 : 100 * Buckets;
+        public int Estimates { get; private set; }
+
+        public long EstimateRows(SpreadTable table)
+        {
+            Estimates++;
+            return table.SpaceId % 2 == 0 ? 0 : 100 * Buckets;
+        }
 
         public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string to, CancellationToken cancel)
         {
@@ -253,6 +291,8 @@ public sealed class BucketMoverTests
 
         public bool IsClaimed { get; private set; }
 
+        public string? NoteObstacle { get; set; }
+
         public IReadOnlyList<BucketRange> PlacesIn(string tier) => Places;
 
         public ValueTask ClaimAsync(string tier, CancellationToken cancel)
@@ -261,13 +301,13 @@ public sealed class BucketMoverTests
             return default;
         }
 
-        public ValueTask NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> tiers, CancellationToken cancel)
+        public ValueTask<string?> NoteAsync(IReadOnlyDictionary<string, IReadOnlyList<BucketRange>> tiers, CancellationToken cancel)
         {
             IReadOnlyList<BucketRange> arrived = tiers.GetValueOrDefault("") ?? [];
             SpreadTable[] spread = [.. Tables.Where(table => table.Replicaset is null)];
             Assert.All(arrived, range => Assert.All(spread, table => Assert.All(places[table.SpaceId][(range.First - 1)..range.Last], owner => Assert.Equal(range.Owner, owner))));
             Noted = arrived;
-            return default;
+            return new(NoteObstacle);
         }
 
         private IReadOnlyList<BucketRange> PlacesOf(SpreadTable table) =>
