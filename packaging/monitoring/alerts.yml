@@ -169,7 +169,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A scheduled backup or its trial restore has failed'
-          description: 'Look for "the scheduled backup FAILED" in the log. The backup is retried every five minutes.'
+          description: 'Look for "the scheduled backup FAILED" in the log. The backup is retried after five minutes, and less often if its check keeps failing.'
 
       - alert: PicodataBackupDirectoryUnreadable
         expr: pico_backup_dir_readable == 0

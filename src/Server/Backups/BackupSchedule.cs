@@ -38,9 +38,13 @@ internal interface IScheduledBackups
 /// V2 A backup that could not be proved does not count, and no older one is removed for it.
 /// V4 A backup that is dated in the future, because a clock was wrong, is told and does not count: else nothing would be made until then.
 /// V3 A failure is an error in the log and counted, and tried again after a pause, until it is done or the next slot has come.
+///    The pause doubles with each backup that could not be proved, because these stay on the disk. No pause skips a slot.
 /// </summary>
 internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, ILogger log)
 {
+    /// <summary>The longest pause is about 21 hours.</summary>
+    private const int MostDoublings = 8;
+
     public static readonly TimeSpan Pause = TimeSpan.FromMinutes(5);
 
     /// <summary>Clocks of machines differ.</summary>
@@ -48,6 +52,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
 
     private DateTimeOffset notBefore;
     private bool isKnown;
+    private int unproved;
     private long newest, failures, due;
 
     /// <summary>Since the start of this instance.</summary>
@@ -70,6 +75,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
     {
         isKnown = false;
         notBefore = default;
+        unproved = 0;
         Volatile.Write(ref due, 0);
     }
 
@@ -107,10 +113,20 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
         {
             // the root of the schedule: whatever it was, it is told, counted and tried again
             Interlocked.Increment(ref failures);
-            notBefore = time.GetUtcNow() + Pause;
+            TimeSpan pause = PauseAfterFailure(policy);
+            notBefore = time.GetUtcNow() + pause;
             work.Tell(new AuditEvent("scheduled_backup_failed", AuditSeverity.High, "admin", "the scheduled backup FAILED") { Fields = [("error", failed.Message)] });
-            log.LogError("the scheduled backup FAILED, and will be tried again in {Minutes} minutes: {Reason}", Pause.TotalMinutes, failed.Message);
+            log.LogError("the scheduled backup FAILED, and will be tried again in {Minutes} minutes: {Reason}", Math.Round(pause.TotalMinutes), failed.Message);
         }
+    }
+
+    /// <summary>V3.</summary>
+    private TimeSpan PauseAfterFailure(BackupPolicy policy)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        TimeSpan doubled = Pause * (1 << Math.Clamp(unproved - 1, 0, MostDoublings));
+        TimeSpan untilSlot = policy.Slots?.After(now) - now ?? doubled;
+        return TimeSpan.FromTicks(Math.Clamp(untilSlot.Ticks, Pause.Ticks, doubled.Ticks));
     }
 
     /// <summary>V4.</summary>
@@ -131,7 +147,9 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
             return; // looks again when that one is done
         }
 
+        unproved++;
         await work.ProveAsync(directory, policy.TestsRestore, cancel);
+        unproved = 0;
         newest = begun.UtcTicks;
         Volatile.Write(ref due, 0);
         if (!policy.Keep.KeepsAll)

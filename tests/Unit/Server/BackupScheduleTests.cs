@@ -60,6 +60,23 @@ public sealed class BackupScheduleTests : IScheduledBackups
         Assert.Equal([.. Enumerable.Repeat("scheduled_backup_failed", 3), "scheduled_backup_finished"], told);
     }
 
+    [Fact]
+    public async Task Backups_that_cannot_be_proved_do_not_fill_the_disk_and_no_slot_is_skipped()
+    {
+        BackupSchedule schedule = Begin();
+        cannotBeProved = true;
+
+        string[] work = await PassAsync(schedule, TimeSpan.FromHours(27));
+
+        Assert.Equal(
+            ["01 00:00", "01 00:05", "01 00:15", "01 00:35", "01 01:15", "01 02:00", "01 04:40", "01 10:00", "01 20:40", "02 02:00"],
+            work.Where(step => step != "prove").Select(step => step["make ".Length..]));
+        cannotBeProved = false;
+        Assert.Equal(["make 02 23:20", "prove", "prune 7"], await PassAsync(schedule, TimeSpan.FromHours(22)));
+        cannotBeProved = true;
+        Assert.Equal(["make 03 02:00", "prove", "make 03 02:05", "prove"], await PassAsync(schedule, TimeSpan.FromMinutes(70)));
+    }
+
     /// <summary>A clock was wrong for a while, here or on the machine that was primary then.</summary>
     [Fact]
     public async Task A_backup_dated_in_the_future_stops_nothing()
