@@ -41,12 +41,13 @@ internal sealed class ExplainCommand(
         CachedPlan plan = plans.MakePlan(planned.Statement, declared, transaction.Catalog);
         rights.Check(plan);
         double planning = instance.Time.GetElapsedTime(start).TotalMilliseconds;
+        bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
         PlanStatistics? statistics = null;
         IReadOnlyList<PlaceFigures> places = [];
         double running = 0;
         if (explain.Has("analyze"))
         {
-            statistics = new PlanStatistics(instance.Time);
+            statistics = new PlanStatistics(instance.Time) { ShowsTimes = isTimed };
             start = instance.Time.GetTimestamp();
             (plan, places) = await MeasureAsync(
                 new PlannedStatement(planned.Statement, declared, null) { Plan = plan }, parameters, statistics).ConfigureAwait(false);
@@ -56,7 +57,6 @@ internal sealed class ExplainCommand(
         TellWhatNeedsHome(plan);
         Statement target = explain.Target;
         int from = Math.Clamp(target.Position - 1, 0, sql.Length);
-        bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
         var explained = new ExplainSettings(limits.LimitOf(StatementOptions.OpcodeMax, explain, parameters).Max,
             limits.MotionLimitOf(explain.OptionClause.Count > 0 ? explain : target, parameters).Max, sql[from..].TrimEnd(';', ' ', '\n'))
         {

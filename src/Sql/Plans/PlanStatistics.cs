@@ -44,6 +44,9 @@ public sealed class PlanStatistics
 
     internal TimeProvider Time { get; }
 
+    /// <summary>False with TIMING OFF, whose output is the same for every run.</summary>
+    public bool ShowsTimes { get; init; } = true;
+
     /// <summary>The size of the execution's temporary file.</summary>
     public long SpilledBytes { get; internal set; }
 

@@ -73,7 +73,11 @@ internal static class PhysicalJson
         if (statistics is not null)
         {
             NodeStatistics done = statistics.Of(node);
-            json["Actual Total Time"] = Math.Round(statistics.Milliseconds(done), 3);
+            if (statistics.ShowsTimes)
+            {
+                json["Actual Total Time"] = Math.Round(statistics.Milliseconds(done), 3);
+            }
+
             json["Actual Rows"] = done.Rows;
             json["Actual Loops"] = done.Loops;
         }

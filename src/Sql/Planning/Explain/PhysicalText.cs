@@ -95,8 +95,7 @@ internal static class PhysicalText
         }
 
         NodeStatistics done = statistics.Of(node);
-        return done.Loops == 0
-            ? " (never executed)"
-            : string.Create(CultureInfo.InvariantCulture, $" (actual time={statistics.Milliseconds(done):F3} rows={done.Rows} loops={done.Loops})");
+        string time = statistics.ShowsTimes ? string.Create(CultureInfo.InvariantCulture, $"time={statistics.Milliseconds(done):F3} ") : "";
+        return done.Loops == 0 ? " (never executed)" : $" (actual {time}rows={done.Rows} loops={done.Loops})";
     }
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Sql.Queries;
 using Xunit;
@@ -29,7 +28,7 @@ public sealed class SpreadExplainTests
         var printed = new StringBuilder();
         foreach ((string sql, _) in QueryCases.Read(path))
         {
-            printed.Append($"{sql}\n----\n{Regex.Replace(await client.LinesAsync(sql), "actual time=[0-9.]+", "actual")}\n====\n");
+            printed.Append($"{sql}\n----\n{await client.LinesAsync(sql)}\n====\n");
         }
 
         if (Environment.GetEnvironmentVariable("GOLDEN_REWRITE") == "1")
