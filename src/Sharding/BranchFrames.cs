@@ -5,15 +5,27 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>Frames of <see cref="BranchWire"/> over a stream. One thread writes and one reads at a time; what was read is valid until the next frame is asked for.</summary>
-internal sealed class BranchFrames(Stream stream)
+internal sealed class BranchFrames
 {
     /// <summary>The texts of an error are cut to so many characters, so that it fits into a frame.</summary>
     private const int LongestText = 4 << 20;
 
+    private const int PieceBytes = 256 << 10;
+
     private readonly MsgPackWriter outgoing = new(1024);
-    private readonly FrameReader reader = new(stream, BranchWire.MostBytes);
+    private readonly Stream stream;
+    private readonly FrameReader reader;
     private int last = -1;
     private Task<bool>? ahead;
+
+    /// <summary>The pieces of frames that have come or gone before their frame's end.</summary>
+    private int pieces;
+
+    public BranchFrames(Stream stream)
+    {
+        this.stream = stream;
+        reader = new FrameReader(stream, BranchWire.MostBytes, () => Interlocked.Increment(ref pieces));
+    }
 
     public BranchCall Kind => (BranchCall)reader.Kind;
 
@@ -52,9 +64,36 @@ internal sealed class BranchFrames(Stream stream)
     {
         Close();
         LargestBytes = Math.Max(LargestBytes, outgoing.Length);
-        await stream.WriteAsync(outgoing.WrittenMemory, cancel).ConfigureAwait(false);
+        ReadOnlyMemory<byte> rest = outgoing.WrittenMemory;
+        for (; rest.Length > PieceBytes; rest = rest[PieceBytes..])
+        {
+            await stream.WriteAsync(rest[..PieceBytes], cancel).ConfigureAwait(false);
+            Interlocked.Increment(ref pieces);
+        }
+        await stream.WriteAsync(rest, cancel).ConfigureAwait(false);
         await stream.FlushAsync(cancel).ConfigureAwait(false);
         outgoing.Clear();
+    }
+
+    /// <summary>
+    /// Waits for a read or a send. A large frame may take any time. <see cref="TimeoutException"/> when nothing of it has moved for
+    /// <see cref="BranchWire.Silence"/>.
+    /// </summary>
+    public async ValueTask WaitAsync(Task transfer, TimeProvider time, CancellationToken cancel)
+    {
+        while (true)
+        {
+            int before = Volatile.Read(ref pieces);
+            try
+            {
+                await transfer.WaitAsync(BranchWire.Silence, time, cancel).ConfigureAwait(false);
+                return;
+            }
+            catch (TimeoutException) when (Volatile.Read(ref pieces) != before && !transfer.IsFaulted)
+            {
+                // the link is slow, not silent
+            }
+        }
     }
 
     public ValueTask SendAsync(in BranchReply reply, CancellationToken cancel)

@@ -68,7 +68,7 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
             if (sending.IsCompleted)
                 await sending.ConfigureAwait(false);
             else
-                await sending.AsTask().WaitAsync(BranchWire.Silence, time).ConfigureAwait(false);
+                await frames.WaitAsync(sending.AsTask(), time, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsLoss(failure))
         {
@@ -183,7 +183,8 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
         Task<bool> answer = reading.AsTask();
         try
         {
-            return await answer.WaitAsync(BranchWire.Silence, time, cancel).ConfigureAwait(false);
+            await frames.WaitAsync(answer, time, cancel).ConfigureAwait(false);
+            return await answer.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested && cancel == Statement)
         {

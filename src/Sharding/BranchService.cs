@@ -78,7 +78,14 @@ public sealed class BranchService : IAsyncDisposable
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts, Direct = direct };
+            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending)
+            {
+                Fragments = Fragments,
+                Counters = Counters,
+                Log = log,
+                Parts = Parts,
+                Direct = direct,
+            };
             await (asked.Kind == StreamKind.Handshake ? ShakeAsync(asked, fenced, frames, serving, ending.Token) : serving.WaitAsync(EndEarlierAsync(fenced, ending.Token)).AsTask()).ConfigureAwait(false);
             await serving.RunAsync().ConfigureAwait(false);
         }

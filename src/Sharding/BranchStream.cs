@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -34,6 +35,8 @@ internal sealed class BranchStream(
     public required Func<IFragments?> Fragments { get; init; }
 
     public required BranchCounters Counters { get; init; }
+
+    public required ILogger Log { get; init; }
 
     public required PartOptions Parts { get; init; }
 
@@ -161,6 +164,8 @@ internal sealed class BranchStream(
 
     private async ValueTask<BranchReply> DoAsync(BranchCall call, ReadOnlyMemory<byte> body)
     {
+        if (branch?.WriteCount > Branch.LargeWrites && TakesWritesBack(call, body.Span))
+            await PoolThread.Anew; // heartbeats must go on meanwhile
         switch (call)
         {
             case BranchCall.Begin:
@@ -210,6 +215,26 @@ internal sealed class BranchStream(
                 BranchReply reply = await DoInStatementAsync(call, body).ConfigureAwait(false);
                 traffic.Count(call, reply.Bytes.Length, reign.Database.WorkMemory);
                 return reply with { Savepoint = Running.WriteCount };
+        }
+    }
+
+    private static bool TakesWritesBack(BranchCall call, ReadOnlySpan<byte> body) =>
+        call is BranchCall.Rollback or BranchCall.RollbackPrepared or BranchCall.RollbackTo or BranchCall.TakeBack
+        || (call == BranchCall.EndStatement && new MsgPackReader(body).ReadBoolean());
+
+    /// <summary>A fragment only reads, so its failure need not end the stream, and with it the branches of all sessions.</summary>
+    private async ValueTask<BranchRows> ReadRowsAsync(BranchCall call, ReadOnlyMemory<byte> body)
+    {
+        try
+        {
+            return await Scan(call, body).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (call is BranchCall.Run or BranchCall.Continue
+            && failure is not (DbException or OperationCanceledException or InvalidDataException))
+        {
+            Log.LogError(failure, "a fragment has failed");
+            throw ResourceErrors.From(failure)
+                ?? new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the rows");
         }
     }
 
@@ -273,7 +298,7 @@ internal sealed class BranchStream(
                 return new BranchReply(0, 0, 0, await Get(body).ConfigureAwait(false));
             case BranchCall.Scan or BranchCall.Find or BranchCall.Take or BranchCall.Continue or BranchCall.Run or BranchCall.Writes:
             case BranchCall.RowLocks:
-                BranchRows rows = await Scan(call, body).ConfigureAwait(false);
+                BranchRows rows = await ReadRowsAsync(call, body).ConfigureAwait(false);
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
             case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll or BranchCall.UpsertAll:
                 return BranchReply.Of(await Write(call, body).ConfigureAwait(false));

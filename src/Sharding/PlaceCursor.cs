@@ -89,7 +89,7 @@ internal sealed class PlaceCursor : IndexCursor
     {
         if (coming is null && scan == 0)
             return false;
-        Task<BranchRows> next = coming ?? Continue();
+        Task<BranchRows> next = coming ??= Continue();
         BranchRows rows = (next.IsCompleted ? next : next.WaitAsync(cancel)).GetAwaiter().GetResult();
         (page, scan, start, end) = (rows.Rows, rows.Scan, 0, 0);
         coming = scan != 0 && ++pages > 1 ? Continue() : null;

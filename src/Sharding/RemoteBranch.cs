@@ -13,10 +13,13 @@ internal sealed class RemoteBranch : IBranch
     private readonly OwnersOptions options;
     private readonly Action<BranchLink> free;
     private readonly bool keepsView;
-    private readonly Stack<(CancellationToken Statement, int Before, bool HasView)> suspended = [];
+    private readonly Stack<(CancellationToken Statement, int Before, bool HasView, bool MayCompute)> suspended = [];
     private CancellationToken statement;
     private int savepoint, before, savepoints;
     private bool mayBePrepared, hasView, hasTicket, isOver;
+
+    /// <summary>A fragment of the running statement did not end with its first page. It may hold much memory at the owner.</summary>
+    private bool mayCompute;
 
     /// <summary>A cancelled call ends the stream, and nobody would know when the owner has freed the part that it has joined.</summary>
     private bool ignoresCancel;
@@ -42,12 +45,14 @@ internal sealed class RemoteBranch : IBranch
         return (await CallAsync().ConfigureAwait(false)).First != 0;
     }
 
-    /// <remarks>A view of one statement is not kept open at the owner for a session that may do nothing for a while.</remarks>
+    /// <remarks>A statement's own view and its fragments are not kept at the owner for a session that may do nothing for a while.</remarks>
     public ValueTask EndStatementAsync(bool takesBack)
     {
         savepoint = takesBack ? before : savepoint;
         link.Open(BranchCall.EndStatement).WriteBoolean(takesBack);
-        return hasView && !keepsView ? link.SendAsync() : default;
+        bool isUrgent = mayCompute || (hasView && !keepsView);
+        mayCompute = false;
+        return isUrgent ? link.SendAsync() : default;
     }
 
     public async ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel)
@@ -142,14 +147,15 @@ internal sealed class RemoteBranch : IBranch
 
     public ValueTask SuspendAsync()
     {
-        suspended.Push((statement, before, hasView));
+        suspended.Push((statement, before, hasView, mayCompute));
+        mayCompute = false;
         link.Open(BranchCall.Suspend);
         return default;
     }
 
     public ValueTask ResumeAsync()
     {
-        (statement, before, hasView) = suspended.Pop();
+        (statement, before, hasView, mayCompute) = suspended.Pop();
         link.Open(BranchCall.Resume);
         return default;
     }
@@ -210,10 +216,14 @@ internal sealed class RemoteBranch : IBranch
         return RowsAsync();
     }
 
-    public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop)
+    public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop)
     {
         link.Open(BranchCall.Run).WriteRaw(fragment.Span);
-        return RowsAsync(stop);
+        bool didCompute = mayCompute;
+        mayCompute = true;
+        BranchRows first = await RowsAsync(stop).ConfigureAwait(false);
+        mayCompute = didCompute || first.Scan != 0;
+        return first;
     }
 
     public ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop)

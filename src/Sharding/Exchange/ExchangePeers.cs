@@ -43,7 +43,9 @@ public sealed class ExchangePeers(IPeerNetwork network, Func<string, string?> ad
             try
             {
                 frames ??= new BranchFrames(Wait(opening));
-                BranchReply page = Wait(frames.ReadAsync(closing.Token).AsTask()) ? frames.Reply() : throw new EndOfStreamException("it has stopped sending rows");
+                Task<bool> reading = frames.ReadAsync(closing.Token).AsTask();
+                frames.WaitAsync(reading, time, cancel).AsTask().GetAwaiter().GetResult();
+                BranchReply page = Wait(reading) ? frames.Reply() : throw new EndOfStreamException("it has stopped sending rows");
                 Current = page.Bytes;
                 return page.First != 0;
             }

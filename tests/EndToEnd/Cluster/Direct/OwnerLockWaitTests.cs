@@ -50,6 +50,23 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_transaction_keeps_its_writes_after_a_timeout_in_the_second_page_of_a_fragment()
+    {
+        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(client, "SET direct_statements = off; CREATE SCHEMA paged; ALTER SCHEMA paged SET REPLICASET default_2");
+        await RunAsync(client, "CREATE TABLE paged.t (id int PRIMARY KEY, v text); INSERT INTO paged.t VALUES (1, ''), (2, '')");
+        await RunAsync(client, "BEGIN; UPDATE paged.t SET v = repeat('v', 70000) WHERE id = 1; SAVEPOINT s");
+        string slow = "repeat('a', 3000000 + id) LIKE '%' || repeat('a', 100000) || '_b%'";
+        await RunAsync(client, "SET LOCAL statement_timeout = 500");
+        Assert.Equal("57014", await StateOfAsync(client, $"SELECT array_agg(v) FROM paged.t WHERE id = 1 OR {slow}"));
+
+        await RunAsync(client, "ROLLBACK TO s; COMMIT");
+
+        Assert.Equal(70000L, await RunAsync(client, "SELECT sum(length(v)) FROM paged.t"));
+        await RunAsync(client, "DROP SCHEMA paged CASCADE");
+    }
+
+    [Fact]
     public async Task A_transaction_keeps_its_writes_after_timeouts_between_short_calls()
     {
         string t = await cluster.TableAsync(), add = $"UPDATE {t} SET n = n + 1 WHERE id = {cluster.Keys[0]}";
