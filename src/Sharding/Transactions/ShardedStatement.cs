@@ -36,6 +36,9 @@ internal sealed class ShardedStatement(int number, CancellationToken cancel)
     /// <summary>Writes that were sent and not waited for.</summary>
     public List<Task<BranchAnswer>> Unheard { get; } = [];
 
+    /// <summary>The size of their rows. No memory limit counts these.</summary>
+    public long UnheardBytes { get; set; }
+
     /// <summary>The last batch of rows that it may update.</summary>
     public LockedRows? ToUpdate { get; set; }
 

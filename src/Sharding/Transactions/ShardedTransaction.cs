@@ -78,6 +78,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
 
     public int Savepoint() => places.Savepoint();
 
+    public void Release(int savepoint) => places.Release(savepoint);
+
     public void RollbackTo(int savepoint) => places.RollbackTo(savepoint);
 
     public void Measure() => places.Statement.Meters = new SortedDictionary<string, PlaceMeter>(StringComparer.Ordinal);

@@ -11,6 +11,8 @@ namespace Picodata.Sharding;
 internal sealed class SpreadWrites(
     ICoordinator coordinator, Transaction local, TransactionPlaces places, StatementViews views, WriteRouter router, SpreadLocks locks)
 {
+    private const int MostUnheardBytes = 4 << 20;
+
     private ShardedStatement Statement => places.Statement;
 
     private HomeLocks AtHome => places.Locks.AtHome;
@@ -86,11 +88,15 @@ internal sealed class SpreadWrites(
     {
         Task<BranchAnswer>[] all = [.. Statement.Unheard];
         Statement.Unheard.Clear();
+        Statement.UnheardBytes = 0;
         foreach (Task<BranchAnswer> write in all)
         {
             if (Statement.Wait(write).Outcome is not WriteOutcome.Done and var outcome)
             {
-                throw new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {outcome}");
+                // The locks of a prepared transaction outlast a restore, which can take its rows away.
+                throw local.IsUnderOthersLocks
+                    ? new DbException(SqlStates.ObjectNotInPrerequisiteState, "a row that it writes was changed")
+                    : new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {outcome}");
             }
         }
     }
@@ -221,13 +227,17 @@ internal sealed class SpreadWrites(
         {
             result = locks.Ask(place, table, CallOf(write, table, key.ToArray(), tuple.ToArray()), waits: true, out _);
         }
-        else if (place.Ticket == 0)
+        else
         {
-            Statement.Unheard.Add(place.AskAsync(CallOf(write, table, key.ToArray(), tuple.ToArray())));
-        }
-        else if (place.Queue(write, table.SpaceId, key, tuple, keepsOrder: local.IsUnderOthersLocks) is { } call)
-        {
-            Statement.Unheard.Add(call);
+            Task<BranchAnswer>? call = place.Ticket == 0
+                ? place.AskAsync(CallOf(write, table, key.ToArray(), tuple.ToArray()))
+                : place.Queue(write, table.SpaceId, key, tuple, keepsOrder: local.IsUnderOthersLocks);
+            if (call is not null)
+            {
+                Statement.Unheard.Add(call);
+            }
+
+            Statement.UnheardBytes += key.Length + tuple.Length;
         }
 
         if (result.Outcome == WriteOutcome.Done)
@@ -235,7 +245,7 @@ internal sealed class SpreadWrites(
             place.CountWrites(table.SpaceId, 1);
         }
 
-        if (Statement.Unheard.Count >= coordinator.MostUnheardWrites)
+        if (Statement.Unheard.Count >= coordinator.MostUnheardWrites || Statement.UnheardBytes >= MostUnheardBytes)
         {
             Settle();
         }

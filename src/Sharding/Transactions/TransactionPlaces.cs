@@ -12,7 +12,7 @@ namespace Picodata.Sharding;
 internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction local, IsolationLevel isolation)
 {
     private readonly Dictionary<string, Place> places = [];
-    private readonly List<Dictionary<Place, PlaceMark>> savepoints = [[]];
+    private readonly List<PlacesMark> savepoints = [new([])];
     private readonly List<ShardedStatement> suspended = [];
     private int lastStatement;
 
@@ -137,12 +137,20 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
     /// <inheritdoc cref="IShardedTransaction.Savepoint"/>
     public int Savepoint()
     {
-        if (!places.Values.All(place => place.StandsAt(savepoints[^1].GetValueOrDefault(place, PlaceMark.Start))))
+        if (!places.Values.All(place => place.StandsAt(savepoints[^1].Of(place))))
         {
-            savepoints.Add(places.Values.ToDictionary(place => place, place => place.Savepoint()));
+            savepoints.Add(new PlacesMark(places.Values.ToDictionary(place => place, place => place.Savepoint())));
         }
 
+        savepoints[^1].Holders++;
         return savepoints.Count - 1;
+    }
+
+    /// <inheritdoc cref="IShardedTransaction.Release"/>
+    public void Release(int savepoint)
+    {
+        int kept = savepoint == 0 || --savepoints[savepoint].Holders > 0 ? savepoint + 1 : savepoint;
+        savepoints.RemoveRange(kept, savepoints.Count - kept);
     }
 
     /// <inheritdoc cref="IShardedTransaction.RollbackTo"/>
@@ -152,7 +160,7 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
         savepoints.RemoveRange(savepoint + 1, savepoints.Count - savepoint - 1);
         foreach (Place place in places.Values)
         {
-            PlaceMark mark = savepoints[savepoint].GetValueOrDefault(place, PlaceMark.Start);
+            PlaceMark mark = savepoints[savepoint].Of(place);
             if (!place.StandsAt(mark))
             {
                 Locks.RollbackTo(Enter(place), mark);
@@ -174,5 +182,14 @@ internal sealed class TransactionPlaces(ICoordinator coordinator, Transaction lo
     {
         EndAll();
         places.Clear();
+    }
+
+    /// <summary>The state of all places at a savepoint. Savepoints share it when nothing has changed between them.</summary>
+    private sealed class PlacesMark(Dictionary<Place, PlaceMark> marks)
+    {
+        /// <summary>At least as many as may still roll back to it.</summary>
+        public int Holders { get; set; }
+
+        public PlaceMark Of(Place place) => marks.GetValueOrDefault(place, PlaceMark.Start);
     }
 }

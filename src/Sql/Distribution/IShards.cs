@@ -255,6 +255,9 @@ public interface IShardedTransaction : IDisposable
     /// <summary>A number for <see cref="RollbackTo"/>: of the writes and locks elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
     int Savepoint();
 
+    /// <summary>Says that the caller of <see cref="Savepoint"/> will not roll back to it, and that nobody will to a later one.</summary>
+    void Release(int savepoint);
+
     /// <summary>True when something was written at another replicaset.</summary>
     bool HasWrites { get; }
 

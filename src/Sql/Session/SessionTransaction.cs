@@ -349,6 +349,7 @@ internal sealed class SessionTransaction(
     {
         int at = Find(name);
         block.Modes = savepoints[at].Modes;
+        Elsewhere?.Release(savepoints[at].Elsewhere);
         savepoints.Keep(at);
     }
 

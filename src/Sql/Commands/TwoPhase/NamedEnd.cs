@@ -61,10 +61,9 @@ internal sealed class NamedEnd : IDisposable
             SendBatch();
             elsewhere?.Settle();
         }
-        catch (DbException unexpected) when (unexpected.SqlState == SqlStates.InternalError)
+        catch (DbException changed) when (changed.SqlState == SqlStates.ObjectNotInPrerequisiteState)
         {
-            // Updates and deletes at owners are not waited for one by one, so a row that does not fit is reported like this.
-            throw Unfit(unexpected.Message);
+            throw Unfit(changed.Message);
         }
 
         elsewhere?.EndStatement();
@@ -130,7 +129,7 @@ internal sealed class NamedEnd : IDisposable
         {
             // The cause may be the error of an earlier write, such as a lack of memory, which a later commit may not get.
             elsewhere?.Settle();
-            throw Unfit("a row that it writes was changed");
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "a row that it writes was changed");
         }
     }
 

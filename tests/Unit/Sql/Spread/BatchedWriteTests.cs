@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -233,6 +234,46 @@ public sealed class BatchedWriteTests
 
         Assert.DoesNotContain("missing", places.Calls.Keys);
         Assert.Equal("(950)", await client.RunAsync("select count(*) from kid"));
+    }
+
+    [Fact]
+    public async Task Large_updates_do_not_pile_up_before_a_slow_owner()
+    {
+        await using SpreadTwins twins = await OpenAsync();
+        var slow = new TaskCompletionSource();
+        twins.Places.Silence = call => call == "writes" ? slow.Task : Task.CompletedTask;
+        await using var other = new SqlClient(twins.Places.Bench.Session());
+
+        Task update = Task.Run(() => twins.Spread.RunAsync("update s set pad = repeat('x', 200000), v = nextval('ids') where id < 250"));
+        await Poll.UntilAsync(async () => await other.RunAsync("select last_value > 5020 from ids") == "(t)", pauseMs: 200);
+        twins.Spread.Cancel();
+
+        Assert.Equal(SqlStates.QueryCanceled, (await Assert.ThrowsAsync<DbException>(() => update)).SqlState);
+        slow.SetResult();
+        Assert.Equal("(t)", await other.RunAsync("select last_value < 5100 from ids"));
+    }
+
+    [Fact]
+    public async Task Released_savepoints_leave_the_others_as_they_were()
+    {
+        await using SpreadTwins twins = await OpenAsync();
+        string[] steps = ["savepoint a", "savepoint b", "release a", "release b", "rollback to a", "rollback to b", "savepoint a"];
+        var random = new Random(1);
+        var open = new List<char>();
+        await twins.RunAsync("begin");
+        for (int i = 0; i < 400; i++)
+        {
+            string step = random.GetItems(steps, 1)[0];
+            int at = open.LastIndexOf(step[^1]), kept = step[1] == 'e' ? at : at + 1;
+            if (step[0] == 's' || at >= 0)
+            {
+                open = step[0] == 's' ? [.. open, step[^1]] : open[..kept];
+                Assert.Equal("", await twins.RunAsync(random.Next(3) == 0 ? step : $"{step}; update s set v = v + 1 where id = {i}"));
+            }
+        }
+
+        await twins.RunAsync("commit");
+        await twins.RunAsync(Contents);
     }
 
     private static async Task<SpreadPlaces> OpenPlacesAsync(bool isUpgraded = true)

@@ -267,6 +267,10 @@ internal sealed class HomeShards(Database database) : IShards
 
         public int Savepoint() => 0;
 
+        public void Release(int savepoint)
+        {
+        }
+
         public void RollbackTo(int savepoint)
         {
         }
