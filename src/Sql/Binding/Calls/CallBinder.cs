@@ -21,7 +21,9 @@ internal static class CallBinder
             x = x with { Arguments = [.. x.Arguments.Where(argument => !frame.Context.Parameters.IsVoid(argument))] };
         }
 
-        if (frame.Context.Catalog.StoredRoutines.Has(name) && StoredCallBinder.TryBind(x, frame) is { } stored)
+        // No stored function runs in a fragment, and a place may still have one that the transaction has dropped.
+        if (!frame.Context.Options.IsFragment && frame.Context.Catalog.StoredRoutines.Has(name)
+            && StoredCallBinder.TryBind(x, frame) is { } stored)
         {
             return stored;
         }

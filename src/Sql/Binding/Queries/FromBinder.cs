@@ -54,6 +54,11 @@ internal static class FromBinder
             return new BoundCteSource(cteRange, cte);
         }
 
+        if (context.Options.IsFragment && source.Name is { Parts.Count: > 2, Schema: BroughtRows.Schema })
+        {
+            context.FollowDatabaseOf(source.Name);
+        }
+
         Relation relation = context.Options.Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name)
             ?? VariableBinder.TransitionTable(context, source.Name) ?? RelationLookup.Find(context, source.Name, source.Position);
         RelationAccess access = context.NoteAccess(relation, true, false);

@@ -19,6 +19,9 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
     private readonly List<VirtualTableDef> brought = [];
     private bool? hasAllFunctions;
 
+    /// <summary>Casts that convert nothing are written. A place adds most of them by itself, but not one such as <c>a::bigint</c>.</summary>
+    private bool castsRelabels;
+
     public IReadOnlyList<FragmentParameter> Parameters => parameters;
 
     public bool IsAlone => isAlone;
@@ -36,7 +39,10 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
     public (BoundRange Range, string From) Add(Relation relation)
     {
         var range = new BoundRange($"t{relations.Count}", [.. relation.Columns.Select(column => new RangeColumn(column.Name, column.Type))]);
-        string database = relation is TableDef && catalog.Path.Database != DatabaseDef.FirstOid ? Quote(catalog.Database.Name) + "." : "";
+
+        // A place finds types in the database of the relations. A fragment over exchanged rows may name no table.
+        bool tellsDatabase = catalog.Path.Database != DatabaseDef.FirstOid && (relation is TableDef || HaveAllThisVersion);
+        string database = tellsDatabase ? Quote(catalog.Database.Name) + "." : "";
         string name = $"{database}{Quote(relation.Schema)}.{Quote(relation.Name)}{(isAlone ? "" : " AS " + range.Alias)}";
         relations.Add((range, name));
         if (relation is VirtualTableDef rows)
@@ -106,14 +112,24 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
             return Column(column);
         }
 
-        if (EarlyValues.MayFailInVain(expression))
+        if (EarlyValues.MayFailInVain(expression) || !Fragment.CanCarry(expression.Type)
+            || !(IsSameInAllVersions(expression) || HaveAllThisVersion))
         {
             return null;
         }
 
+        return TryWrite(expression, castsRelabels: false)
+            ?? (ExpressionRewriter.Any(expression, part => part is BoundRelabel) && HaveAllThisVersion
+                ? TryWrite(expression, castsRelabels: true)
+                : null);
+    }
+
+    private string? TryWrite(BoundExpression expression, bool castsRelabels)
+    {
         int before = parameters.Count;
         var text = new StringBuilder();
-        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || HaveAllThisVersion) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
+        this.castsRelabels = castsRelabels;
+        if (Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
         {
             return text.ToString();
         }
@@ -237,7 +253,9 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
                 return (window.Aggregate is not { } over || (IsPlain(over) && over.Name is not ("array_agg" or "string_agg")))
                     && WriteWindowCall(window, text);
             case BoundRelabel relabel:
-                return Write(relabel.Operand, text);
+                return castsRelabels && !relabel.Type.IsArray
+                    ? WriteAll(text, "CAST(", "", $" AS {relabel.Type.Name})", relabel.Operand)
+                    : Write(relabel.Operand, text);
             case BoundCoalesce coalesce:
                 return WriteAll(text, "COALESCE(", ", ", ")", [.. coalesce.Operands]);
             case BoundGreatest greatest:

@@ -63,6 +63,23 @@ public sealed class NamespaceTests
     }
 
     [Fact]
+    public async Task A_join_of_exchanged_rows_finds_the_types_of_its_database()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2, leastExchanged: 0);
+        await RunAsync(places.Bench, "postgres", "create database shop");
+        await RunAsync(places.Bench, "shop", """
+            create type span as range (subtype = float8); create table t (id int primary key, g int, x float8);
+            insert into t select i, i, i from generate_series(1, 6000) i
+            """);
+        await places.SpreadAsync();
+        await RunAsync(places.Bench, "shop", "analyze t");
+        const string count = "select count(*) from t a join t b on a.g = b.g where span(a.x, a.x + 1) @> b.x";
+
+        Assert.Matches("span.*brought|brought.*span", await RunAsync(places.Bench, "shop", $"explain (costs off) {count}"));
+        Assert.Equal("(6000)", await RunAsync(places.Bench, "shop", count));
+    }
+
+    [Fact]
     public async Task A_database_is_dropped_when_its_sessions_have_left()
     {
         await using SqlBench bench = await SqlBench.OpenAsync();

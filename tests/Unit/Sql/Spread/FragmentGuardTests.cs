@@ -135,6 +135,44 @@ public sealed class FragmentGuardTests
     }
 
     [Theory]
+    [InlineData("int", "1", "select sum(a::bigint) from t where a > $1", @"SELECT sum\(CAST\(")]
+    [InlineData("bpchar", "'x'", "select count(*) from o where status = $1", @"SELECT count\(\*\) .* WHERE ")]
+    [InlineData("text", "'2020-01-05'", "select count(*) from o where day >= $1::date", @"SELECT count\(\*\) .* WHERE ")]
+    [InlineData("numeric", "6.996", "select count(*) from o where price >= $1::numeric(10, 2)", @"SELECT count\(\*\) .* WHERE ")]
+    [InlineData("varchar", "'sad'", "select count(*) from o where mood = $1::mood", @"SELECT count\(\*\) .* WHERE ")]
+    [InlineData("int", "1", "select name::text, count(*) from o group by 1 order by 1 limit $1", "GROUP BY")]
+    [InlineData("int", "1", "select id from o group by id having count(*)::numeric(5, 1) = $1 order by 1", "SELECT")]
+    [InlineData("text", "' 1'", "select id from o group by id having to_char(count(*), '9') = $1 order by 1", "SELECT")]
+    [InlineData("text", "'no day'", "select count(*) from o where case when id > 0 then true else day = $1::date end", "SELECT")]
+    public async Task Casts_leave_the_work_at_the_places(string type, string argument, string query, string fragment)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create type mood as enum ('sad', 'glad')");
+        await twins.RunAsync("""
+            create table o (id int primary key, status char(3), day date, price numeric, mood mood, name varchar(9));
+            insert into o select i, chr(120 + i % 2), '2020-01-01'::date + i, i - 0.002, 'sad', i % 3 from generate_series(1, 30) i
+            """);
+        await twins.SpreadAsync();
+        await twins.RunAsync($"prepare q ({type}) as {query}");
+
+        Assert.StartsWith("(", await twins.RunAsync($"execute q ({argument})"), StringComparison.Ordinal);
+        Assert.Matches(fragment, await twins.Spread.LinesAsync($"explain (costs off) execute q ({argument})"));
+    }
+
+    [Fact]
+    public async Task A_function_that_the_transaction_has_dropped_hides_no_other_at_the_places()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.RunAsync("create extension fuzzystrmatch schema pg_catalog");
+        await twins.RunAsync("create function public.soundex(text) returns text language plpgsql immutable as 'begin return $1; end'");
+        await twins.RunAsync("select count(*) from t where public.soundex(v) = v");
+
+        await twins.RunAsync("begin; drop function public.soundex(text)");
+
+        Assert.Equal("(1200)", await twins.RunAsync("select count(*) from t where soundex(v) <> v"));
+    }
+
+    [Theory]
     [InlineData("t where now() > coalesce((select to_timestamp(max(code)) from p), now())", @"SELECT max\(")]
     [InlineData("t join g on g.id = t.a where g.id > random()", @"SELECT count\(\*\) .* JOIN ")]
     public async Task The_guards_leave_the_large_reads_at_the_places(string from, string fragment)
