@@ -296,7 +296,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             Address = Address,
             Interrupt = Waker,
             WasIdleTooLong = () => Terminate(IdleTooLong()),
-            Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
+            Reopen = cancel => service.Options.Router!.OpenAsync(
+                SessionPlace.Anywhere, service.Options.TrustedUser, OriginOf(opened), cancel, RelayKind.Resumed),
         };
 
         // Nothing reads from the client while its direct round runs.

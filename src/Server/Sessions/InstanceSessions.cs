@@ -101,7 +101,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     }
 
     /// <summary>For a client that was connected here before this instance ran sessions.</summary>
-    public Stream Resume(string? remoteAddress) => new LocalStream(passedOn, remoteAddress, RelayKind.Resumed);
+    public Stream Resume(string? trusted, string? remoteAddress) => new LocalStream(ServiceFor(trusted), remoteAddress, RelayKind.Resumed);
 
     /// <summary>Who comes to a new primary before it runs sessions waits here for the moment that is missing, not at its own door for the next try.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
@@ -117,11 +117,13 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         }
 
         (string? trusted, string? address, RelayKind kind, bool isPrivate) = SessionOpening.Decode(opening);
-        await (trusted switch
-        {
-            null => passedOn.RunAsync(stream, address, cancel, kind, isPrivate),
-            "admin" => Trusted.RunAsync(stream, address, cancel, kind),
-            _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be forwarded as already authenticated"),
-        });
+        await ServiceFor(trusted).RunAsync(stream, address, cancel, kind, isPrivate);
     }
+
+    private PgConnectionService ServiceFor(string? trusted) => trusted switch
+    {
+        null => passedOn,
+        "admin" => Trusted,
+        _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be forwarded as already authenticated"),
+    };
 }

@@ -32,8 +32,8 @@ internal sealed class SessionRouter(
     /// <summary>Why nobody runs sessions, when there is no use in waiting for it; else null.</summary>
     public Func<string?> WhyNobody { get; init; } = static () => null;
 
-    /// <summary>Gives a stream to this instance's own door for sessions that are passed on; it takes the client's address.</summary>
-    public required Func<string?, Stream> ResumeHere { get; init; }
+    /// <summary>Opens a forwarded session at this instance. It takes the trusted user and the client's address.</summary>
+    public required Func<string?, string?, Stream> ResumeHere { get; init; }
 
     /// <summary>Connections between instances use TLS.</summary>
     public bool IsEncrypted { get; init; }
@@ -55,7 +55,7 @@ internal sealed class SessionRouter(
             Task next = changed(), other = Volatile.Read(ref opened).Task;
             if (runsHere())
             {
-                return kind == RelayKind.Resumed ? ResumeHere(client.Address) : null;
+                return kind == RelayKind.Resumed ? ResumeHere(trustedUser, client.Address) : null;
             }
 
             if (WhyNobody() is { } certain)

@@ -15,6 +15,26 @@ public sealed class PluginClusterTests : IDisposable
 
     public void Dispose() => cluster.Dispose();
 
+    /// <summary>The limit of steps applies to all sessions but trusted ones.</summary>
+    [Fact]
+    public async Task A_session_that_is_resumed_at_the_next_primary_is_still_trusted()
+    {
+        const string Count = "sql?text=SELECT pg_backend_pid() > 0, count(*) FROM generate_series(1, 100000)";
+        PluginNode home = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "zone=a");
+        PluginNode heir = await cluster.StartAsync("i2", "--failure-domain", "zone=b");
+        PluginNode other = await cluster.StartAsync("i3", "--failure-domain", "zone=a");
+        home.PutProbe("1.0.0");
+        await home.InstallProbeAsync();
+        await home.RunAsync("ALTER SYSTEM SET sql_vdbe_opcode_max = 20000");
+        string[] before = [await heir.ProbeAsync(Count), await other.ProbeAsync(Count)];
+        Assert.All(before, answer => Assert.Contains("100000", answer, StringComparison.Ordinal));
+
+        (int exitCode, string output) = await ScenarioCluster.CommandAsync(other.Process, "switchover", "i2");
+
+        Assert.True(exitCode == 0, output);
+        Assert.Equal((before[0], before[1]), (await heir.ProbeAsync(Count), await other.ProbeAsync(Count)));
+    }
+
     [Fact]
     public async Task Services_follow_their_tiers_and_calls_reach_their_targets()
     {
