@@ -14,6 +14,8 @@ public sealed class LoginGate(string exempt, Action<string, string?> refused)
     private readonly HashSet<Pass> passes = [];
     private DbException? reason;
 
+    public bool IsOpen => Volatile.Read(ref reason) is null;
+
     /// <summary>Refuses new connections with this error, and ends the open ones with it.</summary>
     public void Close(DbException error)
     {

@@ -110,7 +110,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                 // The session also keeps the database open.
                 session ??= places.Sessions?.Rent(request.Profile, request.Action == PartAction.None ? request.Block : null);
                 IDirectRows? rows = !usesRows ? null : places.OwnRows ?? (request.MayBeStale ? places.ReplicaRows : null);
-                if (session is null || (usesRows && rows is null))
+                if (session is null || (usesRows && rows is null) || (request.Action == PartAction.None && !places.IsTrusted))
                 {
                     return default;
                 }

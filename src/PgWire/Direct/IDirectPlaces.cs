@@ -19,6 +19,9 @@ public interface IDirectPlaces
     /// <summary>Of this instance's engine; null while there is none.</summary>
     DirectSessions? Sessions { get; }
 
+    /// <summary>False after a violation of integrity. This instance's copy of rights and routines must then decide nothing.</summary>
+    bool IsTrusted { get; }
+
     /// <summary>Null unless this instance is a primary.</summary>
     IDirectRows? OwnRows { get; }
 

@@ -54,6 +54,17 @@ public sealed class DirectClientTests : IAsyncLifetime
         Assert.Equal(mayCommit, owners.Requests.Single().Request.MayCommit);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_instance_runs_no_round_after_a_violation_of_integrity(bool isTrusted)
+    {
+        owners.IsTrusted = isTrusted;
+
+        Assert.Equal(isTrusted, await RunAsync("begin") is not null);
+        Assert.Empty(owners.Requests);
+    }
+
     [Fact]
     public async Task After_a_commit_was_backed_out_the_home_gets_the_block_as_it_was_before_the_round()
     {
@@ -283,6 +294,8 @@ public sealed class DirectClientTests : IAsyncLifetime
             .Select(sent => (sent.To, sent.Request.Action, sent.Request.KeptStatements)).Where(sent => sent.Action != PartAction.None);
 
         public DirectSessions Sessions => sessions;
+
+        public bool IsTrusted { get; set; } = true;
 
         public IDirectRows? OwnRows => null;
 

@@ -32,6 +32,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectSessions? Sessions => sql.Direct;
 
+    public bool IsTrusted => here.Gate.IsOpen;
+
     public IDirectRows? OwnRows => (sql.Beside is Coordination home ? home.Rows.Service : sql.Beside as BranchService)?.Direct;
 
     public INotificationCourier Courier { get; } = new NotificationCalls(here, member, sql);
