@@ -19,8 +19,11 @@ internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSour
     /// <summary>True when running it again may give something else: volatile functions inside.</summary>
     public bool IsVolatile { get; } = isVolatile;
 
-    /// <inheritdoc cref="PlanCalls.RunsRoutineBetweenRows"/>
-    public bool RunsRoutineBetweenRows => runsRoutine ??= IsVolatile && PlanCalls.RunsRoutineBetweenRows(Node);
+    /// <summary>True when a correlated subquery locks rows. It skips those that its statement has changed meanwhile.</summary>
+    public bool LocksPerRow { get; init; }
+
+    /// <summary>True when a row may depend on what the statement has done with the earlier ones. These cannot wait for a batch.</summary>
+    public bool SeesEarlierRows => LocksPerRow || (runsRoutine ??= IsVolatile && PlanCalls.RunsRoutineBetweenRows(Node));
 
     /// <summary>True when it reads a recursive union, which may have no end.</summary>
     public bool IsRecursive { get; init; }

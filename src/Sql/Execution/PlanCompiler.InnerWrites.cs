@@ -16,6 +16,7 @@ internal sealed partial class PlanCompiler
         hasInnerWrites = true;
         LockRowsShape shape = LockRows(rows);
         bool isFixed = scope.Cells.Count == 0 && scope.WorkTables.Count == 0;
+        scope.LocksPerRow |= !isFixed;
         return context => new LockedRowsSource(shape, isFixed, context);
     }
 }

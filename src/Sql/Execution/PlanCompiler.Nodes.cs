@@ -380,6 +380,7 @@ internal sealed partial class PlanCompiler
             scope.WorkTables.UnionWith(table.Plan.WorkTables);
             scope.IsVolatile |= table.Plan.IsVolatile;
             scope.IsRecursive |= table.Plan.IsRecursive;
+            scope.LocksPerRow |= table.Plan.LocksPerRow;
         }
 
         int width = scan.Columns.Count;

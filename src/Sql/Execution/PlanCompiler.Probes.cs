@@ -16,7 +16,8 @@ internal sealed partial class PlanCompiler
     private int? FetchedStateOf(TableScanNode scan) => probeStates.TryGetValue(scan, out int state) ? state : null;
 
     /// <summary>For the rows of the node that has just been compiled.</summary>
-    private ReadAhead PaceFor(Demand demand) => scope.IsVolatile || (scope.IsRecursive && demand == Demand.Few) ? ReadAhead.None
+    private ReadAhead PaceFor(Demand demand) =>
+        scope.IsVolatile || scope.LocksPerRow || (scope.IsRecursive && demand == Demand.Few) ? ReadAhead.None
         : demand == Demand.Few ? ReadAhead.Growing
         : ReadAhead.Full;
 

@@ -18,6 +18,9 @@ internal sealed partial class PlanCompiler
 
         public bool IsRecursive { get; set; }
 
+        /// <inheritdoc cref="CompiledNode.LocksPerRow"/>
+        public bool LocksPerRow { get; set; }
+
         /// <summary>True in a scan's filter and in a projection with a tsquery, outside of any <see cref="StatementConstant"/>.</summary>
         public bool SharesConstants { get; set; }
 
@@ -74,11 +77,13 @@ internal sealed partial class PlanCompiler
         {
             Outputs = scope.Outputs,
             IsRecursive = scope.IsRecursive,
+            LocksPerRow = scope.LocksPerRow,
         };
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));
         outer.IsVolatile |= scope.IsVolatile;
         outer.IsRecursive |= scope.IsRecursive;
+        outer.LocksPerRow |= scope.LocksPerRow;
         scope = outer;
         return compiledNodes[node] = compiled;
     }

@@ -8,9 +8,10 @@ internal static class PlanCalls
 {
     public static bool IsVolatile(BoundExpression expression) => Any(expression, IsVolatile, _ => true);
 
-    /// <summary>True when a second run may change something. A random value or the time does not count.</summary>
+    /// <summary>True when a second run, or a row too many, may change something. A random value or the time does not count.</summary>
     public static bool HasEffects(PlanNode node) =>
-        Any(node, function => IsVolatile(function) && !SessionCalls.IsHarmless(function.Definition), _ => true);
+        Any(node, function => IsVolatile(function) && !SessionCalls.IsHarmless(function.Definition), _ => true)
+        || LocksPerRow(node, isCorrelated: false);
 
     /// <summary>True when a volatile stored function may run between two rows. One in FROM that needs no row runs before them.</summary>
     public static bool RunsRoutineBetweenRows(PlanNode node) => Any(
@@ -20,6 +21,16 @@ internal static class PlanCalls
             || ExpressionsOf(part).Any(argument => ExpressionRewriter.Any(argument, value => value is BoundExecParameter)));
 
     private static bool IsVolatile(ResolvedFunction function) => function.Volatility == Volatility.Volatile;
+
+    private static bool LocksPerRow(PlanNode node, bool isCorrelated) => StackGuard.Checked(node) switch
+    {
+        LockRowsNode when isCorrelated => true,
+        _ => node.Children.Any(child => LocksPerRow(child, isCorrelated || IsLateral(child, node)))
+            || NodeExpressions.SubqueriesOf(node).Any(inner => LocksPerRow(inner.Plan, isCorrelated || inner.Bindings.Count > 0)),
+    };
+
+    private static bool IsLateral(PlanNode input, PlanNode node) =>
+        node is NestedLoopJoinNode { Bindings.Count: > 0 } join && ReferenceEquals(input, join.Right);
 
     private static IEnumerable<BoundExpression> ExpressionsOf(PlanNode node) => (NodeExpressions.Of(node) ?? []).OfType<BoundExpression>();
 

@@ -67,9 +67,8 @@ internal sealed class ChangeRun : ChangingRun
                 ?? (isDelete ? Delete(source.Row, latest) : Update(source.Row, latest));
         }
 
-        // A volatile function in the condition must see the changes of the rows before its own.
         batch.Add(KeptRows.Take(source), key.Written);
-        return batch.IsFull || shape.Rows.Source.RunsRoutineBetweenRows ? Earlier?.Invoke(this) ?? Complete() : null;
+        return batch.IsFull || shape.Rows.Source.SeesEarlierRows ? Earlier?.Invoke(this) ?? Complete() : null;
     }
 
     public override Task? Complete() =>

@@ -85,7 +85,7 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
                 if ((batch = batch?.Table.SpaceId == space ? batch : FoundRows.Of(space, Context)) is not null)
                 {
                     batch.Add(row, key);
-                    return batch.IsFull || shape.Input.RunsRoutineBetweenRows ? LockBatch() : null;
+                    return batch.IsFull || shape.Input.SeesEarlierRows ? LockBatch() : null;
                 }
             }
 

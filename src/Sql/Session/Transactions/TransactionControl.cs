@@ -35,6 +35,7 @@ internal sealed class TransactionControl(
                 Begin(statement);
                 return statement.Verb == TransactionVerb.Begin ? "BEGIN" : "START TRANSACTION";
             case TransactionVerb.Commit:
+                constraints.DropUnreadRows();
                 return await CommitCommandAsync(statement.AndChain).ConfigureAwait(false);
             case TransactionVerb.Rollback:
                 RollbackCommand(statement.AndChain);
