@@ -45,7 +45,8 @@ internal sealed class PendingRows(SpreadTable table, WriteTarget target, Executi
     /// <summary>Adds a row. If it returns a wait, the caller must add the row again after it.</summary>
     public Task? Add(ReadOnlySpan<byte> tuple, ReadOnlySpan<byte> oldPrimaryKey = default)
     {
-        if ((rows.Count == Most || bytes > MostBytes) && Send() is { } wait)
+        // A row that storage refuses for its length begins a batch, so COPY names its line.
+        if ((rows.Count == Most || bytes + tuple.Length > MostBytes) && Send() is { } wait)
         {
             return wait;
         }

@@ -136,6 +136,19 @@ public sealed class InsertsWithRoutinesTests
     }
 
     [Fact]
+    public async Task Copy_names_the_line_that_is_too_long()
+    {
+        await using SpreadTwins twins = await OpenAsync();
+        await twins.RunAsync("create table wide (id int primary key, v text)");
+        await twins.SpreadAsync();
+        twins.Spread.CopyInput = string.Join('\n', Enumerable.Range(1, 50).Select(id => $"{id},{new string('v', id == 40 ? 2 << 20 : 1)}"));
+
+        DbException error = await Assert.ThrowsAsync<DbException>(() => twins.Spread.RunAsync("copy wide from stdin csv"));
+
+        Assert.Matches(@"^COPY wide, line 40\b", error.Where);
+    }
+
+    [Fact]
     public async Task The_rows_of_a_failed_statement_are_not_sent_later()
     {
         await using SpreadTwins twins = await OpenAsync();
