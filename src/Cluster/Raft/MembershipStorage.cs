@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using DotNext.Buffers;
 using DotNext.IO;
 using DotNext.Net.Cluster.Consensus.Raft.Membership;
+using Handler = System.Func<
+    DotNext.Net.Cluster.Consensus.Raft.Membership.IClusterConfiguration<System.Net.EndPoint>, System.Threading.CancellationToken,
+    System.Threading.Tasks.ValueTask>;
 
 namespace Picodata.Cluster;
 
@@ -10,8 +14,22 @@ namespace Picodata.Cluster;
 /// The set of voters as the log last committed it, on disk. The base class replaces the file atomically; the codec of an end point is ours, see
 /// <see cref="RaftEndPoint.ToBytes"/>.
 /// </summary>
-internal sealed class MembershipStorage(string file) : PersistentClusterConfigurationStorage<EndPoint>(file)
+internal sealed class MembershipStorage(string file)
+    : PersistentClusterConfigurationStorage<EndPoint>(file), IClusterConfigurationStorage<EndPoint>
 {
+    private readonly ConcurrentDictionary<Handler, Handler> uncancelled = new();
+
+    /// <summary>A stored set is announced only once. So its handlers must not give up when the request that brought it times out.</summary>
+    event Handler IClusterConfigurationStorage<EndPoint>.ConfigurationChanged
+    {
+        add => ConfigurationChanged += uncancelled[value] = (set, _) => value(set, CancellationToken.None);
+        remove
+        {
+            if (uncancelled.TryRemove(value, out Handler? added))
+                ConfigurationChanged -= added;
+        }
+    }
+
     private IClusterConfigurationStorage<EndPoint> Typed => this;
 
     protected override void Encode(EndPoint address, ref BufferWriterSlim<byte> output) => output.Write(((RaftEndPoint)address).ToBytes());

@@ -159,6 +159,8 @@ internal sealed class RaftVoter : IAsyncDisposable
             await machine.RestoreAsync(cancel).ConfigureAwait(false);
             log = new GuardedLog(LogOptions(options.Directory), machine, options.Guards) { ConfigurationStorage = membership };
             CheckNothingForgotten(options, log);
+            if ((await membership.ReadAsync(cancel).ConfigureAwait(false)).Members is [var only] && only.Equals(options.Self))
+                await BeginTermAsync(log, cancel).ConfigureAwait(false);
             voter = new RaftVoter(options, membership, machine, log, new RaftTransport(options.Self, network, options.Timing.Opening), logging);
             await voter.cluster.StartAsync(cancel).ConfigureAwait(false);
             _ = voter.WatchAsync();
@@ -179,6 +181,16 @@ internal sealed class RaftVoter : IAsyncDisposable
             }
             throw;
         }
+    }
+
+    /// <summary>
+    /// The library lets a lone voter lead in its old term. After a crash it could then give a lost entry's index and term to another
+    /// one, although a newcomer has the lost one. A newcomer is admitted only with an entry of the leader's term.
+    /// </summary>
+    private static async Task BeginTermAsync(IPersistentState log, CancellationToken cancel)
+    {
+        await log.UpdateTermAsync(log.Term + 1, resetLastVote: true, cancel).ConfigureAwait(false);
+        await log.AppendAsync(new EmptyLogEntry { Term = log.Term }, cancel).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using Picodata.Cluster;
 using Picodata.Peers;
 using Xunit;
@@ -51,6 +52,24 @@ public sealed class BrokenTransferTests
 
         await Poll.UntilAsync(() => follower.Image.Table("t").Count() == 15, "the follower catches up", seconds: 30);
         Assert.NotEqual(0, follower.Restores);
+    }
+
+    [Fact]
+    public async Task A_voter_set_that_was_stored_is_announced_although_its_request_has_timed_out()
+    {
+        await using var group = new VoterGroup();
+        using var storage = new MembershipStorage(Path.Combine(Directory.CreateDirectory(group.NewDirectory()).FullName, "membership"));
+        using var request = new CancellationTokenSource();
+        bool? isCancelled = null;
+        ((IClusterConfigurationStorage<System.Net.EndPoint>)storage).ConfigurationChanged += async (_, cancel) =>
+        {
+            await request.CancelAsync();
+            isCancelled = cancel.IsCancellationRequested;
+        };
+
+        await storage.ReplaceAsync(new VoterSet([new RaftEndPoint(Guid.NewGuid(), "a:1")], 1), request.Token);
+
+        Assert.False(isCancelled);
     }
 
     private static async Task<VoterNode> RestartFollowerAsync(VoterGroup group, Func<Task> meanwhile)

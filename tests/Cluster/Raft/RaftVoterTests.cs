@@ -27,6 +27,20 @@ public sealed class RaftVoterTests
     }
 
     [Fact]
+    public async Task A_lone_voter_begins_a_new_term_at_each_start_and_can_admit_others()
+    {
+        await using var group = new VoterGroup();
+        long term = (await group.FoundAsync(1)).Voter.Term;
+        await group.ProposeAsync(Put("before"));
+
+        await group.CrashAllAsync();
+
+        Assert.Equal(term + 1, (await group.LeaderAsync()).Voter.Term);
+        VoterNode newcomer = await group.JoinAsync("b:1");
+        await Poll.UntilAsync(() => newcomer.Image.Table("t").Any(), "the newcomer has the entry");
+    }
+
+    [Fact]
     public async Task Three_voters_agree_survive_the_leaders_death_and_the_dead_one_follows_later()
     {
         await using var group = new VoterGroup { Snapshots = new SnapshotRule(Commands: 25) };
