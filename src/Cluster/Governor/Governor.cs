@@ -79,11 +79,14 @@ public static class Governor
         /// <summary>Could be primary: wanted Online, alive, with rows that can be continued.</summary>
         public bool CanRule(string name) => Row(name)?.TargetState.Variant == StateVariant.Online && HasRows(name);
 
-        /// <summary>G7. False once this process is the primary.</summary>
+        /// <summary>G7.</summary>
         public bool MustPassRowsOn(string name) =>
-            Row(name) is { TargetState.Variant: StateVariant.Expelled } row && HasRows(name)
-            && (Model.Reigns[row.ReplicasetName].Primary != name || row.SyncIncarnation != row.TargetState.Incarnation)
+            Row(name) is { TargetState.Variant: StateVariant.Expelled } row && HasRows(name) && !IsHeld(Model.Reigns[row.ReplicasetName])
             && Model.MembersOf(row.ReplicasetName).Any(other => other.TargetState.Variant != StateVariant.Expelled);
+
+        /// <summary>The process that was elected lives, and has not given its term up.</summary>
+        private bool IsHeld(ReignRow reign) => IsAlive(reign.Primary) && !IsStranded(reign.Primary, reign)
+            && Row(reign.Primary) is { } primary && primary.SyncIncarnation == primary.TargetState.Incarnation;
 
         private bool HasRows(string name) =>
             IsAlive(name) && Sight(name)!.Report.Role is not (ReplicationRole.NeedsCopy or ReplicationRole.Stopped);

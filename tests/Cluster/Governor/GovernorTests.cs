@@ -386,8 +386,8 @@ public sealed class GovernorTests
     {
         const string Leaving = "default_1_1";
         ClusterBuilder builder = Pair().Reign("default_1", 2, Leaving);
-        IEnumerable<GovernorStep.Elect> Elections() =>
-            Steps(builder, builder.See(builder.Sight(Leaving), builder.Sight("default_1_2", role: ReplicationRole.NeedsCopy)))
+        IEnumerable<GovernorStep.Elect> Elections(long promised = 0) =>
+            Steps(builder, builder.See(builder.Sight(Leaving, promised: promised), builder.Sight("default_1_2")))
                 .OfType<GovernorStep.Elect>();
 
         builder.State(Leaving, StateVariant.Online, StateVariant.Expelled, targetIncarnation: 2);
@@ -395,5 +395,8 @@ public sealed class GovernorTests
 
         builder.State(Leaving, StateVariant.Online, StateVariant.Expelled, targetIncarnation: 2, sync: 2);
         Assert.Empty(Elections());
+
+        // It has handed over, but its heir never became primary.
+        Assert.Single(Elections(promised: 3));
     }
 }
