@@ -35,7 +35,11 @@ public sealed partial class Database
     {
         using ReadView view = Engine.OpenReadView();
         var reigns = new List<ReignRow>();
-        using IndexCursor cursor = view.OpenCursor(SystemSpaces.Schema);
+        if (view.Catalog.Find(SystemSpaces.Schema)?.Primary is null)
+            return reigns;
+        string prefix = KeyFamily.Reign.Text;
+        var keys = new KeyRange(SystemSpaces.SchemaKey(prefix), true, SystemSpaces.SchemaKey(prefix[..^1] + ";"), false);
+        using IndexCursor cursor = view.OpenCursor(SystemSpaces.Schema, 0, keys, descending: false);
         while (cursor.MoveNext())
         {
             if (TryReadReign(cursor.Current, out ReignRow reign))

@@ -9,9 +9,11 @@ namespace Picodata.Storage;
 public sealed class DatabaseImage : IDisposable
 {
     private readonly ReadView view;
-    private readonly IEnumerator<SpaceDef> spaces;
     private readonly GlobalRows? global;
     private Func<uint, bool>? wanted;
+
+    /// <summary>Null until rows are read. The image of a mark has no use for the list.</summary>
+    private IEnumerator<SpaceDef>? spaces;
     private IndexCursor? cursor;
     private long passedBytes;
 
@@ -22,7 +24,6 @@ public sealed class DatabaseImage : IDisposable
         Clock = clock.With(0, 0);
         Component = component;
         Lsn = lsn;
-        spaces = view.Spaces.Where(space => space is { IsLocal: false, IsTemporary: false, IsView: false, Primary: not null } && global?.MayInclude(space.Id) != false).ToList().GetEnumerator();
     }
 
     /// <summary>Vector clock, without the component of replica-local rows.</summary>
@@ -95,6 +96,8 @@ public sealed class DatabaseImage : IDisposable
         {
             cursor?.Dispose();
             cursor = null;
+            spaces ??= view.Spaces.Where(space => space is { IsLocal: false, IsTemporary: false, IsView: false, Primary: not null }
+                && global?.MayInclude(space.Id) != false).ToList().GetEnumerator();
             if (!spaces.MoveNext())
                 return false;
             if (wanted?.Invoke(spaces.Current.Id) == false)
@@ -110,7 +113,7 @@ public sealed class DatabaseImage : IDisposable
     public void Dispose()
     {
         cursor?.Dispose();
-        spaces.Dispose();
+        spaces?.Dispose();
         view.Dispose();
     }
 }

@@ -89,21 +89,27 @@ internal sealed unsafe class GlobalDifference
         definition.WriteRaw(row);
     }
 
+    /// <summary>The image's rows of <c>_space</c>, <c>_index</c> and <c>_truncate</c>, by that space and by the table.</summary>
+    private ILookup<(uint Space, uint Table), ReadOnlyMemory<byte>> Definitions => field ??= image
+        .Where(rows => rows.Key is SystemSpaces.Space or SystemSpaces.Index or SystemSpaces.Truncate)
+        .SelectMany(rows => rows.Value.Select(row => (Space: rows.Key, Row: row)))
+        .ToLookup(one => (one.Space, SchemaRow.Target(one.Row.Span)), one => one.Row);
+
     /// <summary>Indexes that are gone; that all rows went; then the new definition.</summary>
     private void Alter(uint id)
     {
+        var key = new MsgPackWriter(8);
+        key.WriteArrayHead(1);
+        key.WriteUInt64(id);
         foreach (uint space in (uint[])[SystemSpaces.Truncate, SystemSpaces.Space, SystemSpaces.Index])
         {
             List<byte[]> here = [];
-            using (IndexCursor cursor = view.OpenCursor(space))
+            using (IndexCursor cursor = view.OpenCursor(space, 0, KeyRange.Prefix(key.WrittenMemory), descending: false))
             {
                 while (cursor.MoveNext())
-                {
-                    if (SchemaRow.Target(cursor.Current) == id)
-                        here.Add(cursor.Current.ToArray());
-                }
+                    here.Add(cursor.Current.ToArray());
             }
-            List<ReadOnlyMemory<byte>> there = (image.GetValueOrDefault(space) ?? []).FindAll(row => SchemaRow.Target(row.Span) == id);
+            List<ReadOnlyMemory<byte>> there = [.. Definitions[(space, id)]];
             if (space == SystemSpaces.Index)
                 deletions.AddRange(here.Select(IndexId).Except(there.Select(row => IndexId(row.ToArray()))).Select(index => Deletion(space, id, index)));
             if (space == SystemSpaces.Truncate && here.Count > there.Count)

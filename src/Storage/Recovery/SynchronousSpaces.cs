@@ -5,19 +5,14 @@ namespace Picodata.Storage.Recovery;
 /// <summary>Which spaces have the option <c>is_sync</c>, by the engine's newest schema.</summary>
 internal sealed class SynchronousSpaces(Engine engine)
 {
-    private readonly HashSet<uint> ids = [];
-    private DatabaseSchema? known;
+    private (SpaceDef? Space, bool IsSynchronous) last;
 
     public bool Contains(uint spaceId)
     {
-        DatabaseSchema schema = engine.Schema;
-        if (!ReferenceEquals(schema, known))
-        {
-            known = schema;
-            ids.Clear();
-            ids.UnionWith(schema.Spaces.Where(IsSynchronous).Select(space => space.Id));
-        }
-        return ids.Count > 0 && ids.Contains(spaceId);
+        SpaceDef? space = engine.Catalog.Find(spaceId)?.Def;
+        if (!ReferenceEquals(space, last.Space))
+            last = (space, space is not null && IsSynchronous(space));
+        return last.IsSynchronous;
     }
 
     /// <summary>Field 5 of a row of <c>_space</c> is the map of options.</summary>

@@ -25,6 +25,9 @@ internal sealed partial class Engine : IDisposable
     private readonly ConcurrentQueue<CommitUndo> released = new();
     private readonly Stack<CommitUndo> spareUndo = [];
     private readonly Stack<ReadView> spareViews = [];
+
+    /// <summary>Of views that were disposed of. Those are not used again, because their owners may dispose of them twice.</summary>
+    private readonly Stack<RootTable> spareRoots = [];
     private CommitUndo? draining;
     private int drained;
     private readonly Queue<(nint Row, long Sequence)> graveyard = [];
@@ -113,13 +116,12 @@ internal sealed partial class Engine : IDisposable
     /// <summary>O(1) image of all spaces at the newest applied commit, for checkpoints and hot reads.</summary>
     public ReadView OpenReadView()
     {
-        var view = new ReadView(this);
         lock (Gate)
         {
+            var view = new ReadView(this, spareRoots.TryPop(out RootTable? spare) ? spare : new RootTable(0));
             Open(view);
+            return view;
         }
-
-        return view;
     }
 
     /// <summary>The commit is durable: what it replaced may go. Cheap, takes no lock; any thread.</summary>
@@ -218,7 +220,7 @@ internal sealed partial class Engine : IDisposable
     internal ReadView RentView(ReadView? same = null)
     {
         using ReadersTurn turn = EnterToRead();
-        ReadView view = spareViews.TryPop(out ReadView? spare) ? spare : new ReadView(this);
+        ReadView view = spareViews.TryPop(out ReadView? spare) ? spare : new ReadView(this, new RootTable(0));
         if ((same ?? turn.Lent) is { } shown)
         {
             view.FillAs(shown);
@@ -259,6 +261,10 @@ internal sealed partial class Engine : IDisposable
             }
 
             Close(view, DrainAtOnce);
+            if (spareRoots.Count < 16)
+            {
+                spareRoots.Push(view.Roots);
+            }
         }
 
         FreeGarbage(view);
@@ -311,7 +317,7 @@ internal sealed partial class Engine : IDisposable
 
     private void Open(ReadView view)
     {
-        view.Fill(catalog, appliedLsn, generation, roots.Roots, usedSlots);
+        view.Fill(catalog, appliedLsn, generation, roots, usedSlots);
         epochs.Open(view);
     }
 
@@ -418,9 +424,9 @@ internal sealed partial class Engine : IDisposable
             return slot;
         }
 
-        if (usedSlots == roots.Roots.Length)
+        if (usedSlots == roots.Capacity)
         {
-            Array.Resize(ref roots.Roots, usedSlots * 2);
+            roots.Grow(usedSlots * 2);
         }
 
         return usedSlots++;

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Picodata.Core;
 
 namespace Picodata.Storage;
@@ -7,6 +6,9 @@ namespace Picodata.Storage;
 internal sealed unsafe partial class Engine
 {
     private CommitUndo applying = new();
+
+    /// <summary>Numbers the commit that is being applied. One that fails has a number too.</summary>
+    private long attempts = 1;
 
     /// <summary>
     /// Applies what a transaction wrote and hands it to the log: all of it or, when an exception leaves, nothing. Rows of the journal
@@ -71,6 +73,7 @@ internal sealed unsafe partial class Engine
         DrainReleased(DrainAtOnce);
         applying = spareUndo.TryPop(out CommitUndo? spare) ? spare : new CommitUndo();
         applying.PreviousLsn = appliedLsn;
+        attempts++;
     }
 
     private void Publish(CommitFork fork)
@@ -78,7 +81,7 @@ internal sealed unsafe partial class Engine
         fork.Publish(applying, epochs);
         foreach (SpaceState state in fork.Touched)
         {
-            Touch(state);
+            TouchRows(state);
         }
     }
 
@@ -149,7 +152,7 @@ internal sealed unsafe partial class Engine
     {
         Sequences.Changed(in entry);
         Space space = catalog.Find(entry.SpaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {entry.SpaceId} does not exist");
-        Touch(space.State);
+        TouchRows(space.State);
         if (entry.Kind == JournalKind.Put)
         {
             ApplyPut(space, entry.Row);
@@ -165,17 +168,19 @@ internal sealed unsafe partial class Engine
         }
     }
 
+    private void TouchRows(SpaceState state)
+    {
+        state.RowsTouchedIn = attempts;
+        Touch(state);
+    }
+
     private void Touch(SpaceState state)
     {
-        foreach ((SpaceState space, _) in CollectionsMarshal.AsSpan(applying.Touched))
+        if (state.TouchedIn != attempts)
         {
-            if (ReferenceEquals(space, state))
-            {
-                return;
-            }
+            state.TouchedIn = attempts;
+            applying.Touched.Add((state, state.LastLsn));
         }
-
-        applying.Touched.Add((state, state.LastLsn));
     }
 
     private void ApplyPut(Space space, nint row)
@@ -198,7 +203,7 @@ internal sealed unsafe partial class Engine
         if (change.After is { } after)
         {
             Touch(after.State);
-            if (change.Before is { } before && !change.DropsRows && IsChangedInThisCommit(before.State))
+            if (change.Before is { } before && !change.DropsRows && before.State.RowsTouchedIn == attempts)
             {
                 // the new trees were built when the index was made; rows of this transaction came after
                 Alteration.Refill(after, before);
@@ -213,19 +218,6 @@ internal sealed unsafe partial class Engine
 
         Adopt(change.SpaceId, change.After);
         applying.Add(change);
-    }
-
-    private bool IsChangedInThisCommit(SpaceState state)
-    {
-        for (int i = 0; i < applying.Count; i++)
-        {
-            if (ReferenceEquals(applying[i].Space?.State, state))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     /// <summary>Undoes one commit; all later ones have been undone before.</summary>

@@ -240,7 +240,7 @@ internal sealed unsafe partial class Engine
         }
 
         Sequences.Changed(new JournalEntry(JournalKind.Put, space.Id, row, 0, null));
-        Touch(space.State);
+        TouchRows(space.State);
         ApplyPut(space, row);
         if (space.Id is SystemSpaces.Space or SystemSpaces.Index or SystemSpaces.Truncate)
         {
@@ -257,7 +257,7 @@ internal sealed unsafe partial class Engine
         }
 
         Sequences.Changed(new JournalEntry(JournalKind.Delete, space.Id, old, 0, null));
-        Touch(space.State);
+        TouchRows(space.State);
         ApplyDelete(space, old);
         if (space.Id is SystemSpaces.Space or SystemSpaces.Index)
         {

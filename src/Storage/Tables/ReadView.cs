@@ -3,18 +3,19 @@ using Picodata.Core;
 namespace Picodata.Storage;
 
 /// <summary>
-/// An image of all spaces at one commit. Opening costs a copy of the roots; while it is open, writers copy the nodes that they
+/// An image of all spaces at one commit. Opening costs a copy of the changed roots; while it is open, writers copy the nodes that they
 /// change. Any thread may read; closing is thread-safe. Rows are valid until it is closed,
 /// even if the engine is disposed of first.
 /// </summary>
 internal sealed class ReadView : IDisposable
 {
     private readonly Engine engine;
-    private nint[] roots = [];
+    private readonly RootTable roots;
     private int slots;
 
     /// <summary>A closed view, to be opened by the engine (and again after it was closed).</summary>
-    internal ReadView(Engine engine) => this.engine = engine;
+    /// <param name="roots">A copy that no open view uses.</param>
+    internal ReadView(Engine engine, RootTable roots) => (this.engine, this.roots) = (engine, roots);
 
     /// <summary>The newest commit that is in the view.</summary>
     public long Lsn { get; private set; }
@@ -28,6 +29,8 @@ internal sealed class ReadView : IDisposable
     public IReadOnlyList<SpaceDef> Spaces => [.. Catalog.Spaces.Select(space => space.Def).OrderBy(space => space.Id)];
 
     internal Catalog Catalog { get; private set; } = null!;
+
+    internal RootTable Roots => roots;
 
     internal long Epoch { get; set; }
 
@@ -62,15 +65,10 @@ internal sealed class ReadView : IDisposable
     /// <summary>Root of a tree as the view has it; that of a tree that no commit has made yet is its own.</summary>
     internal nint RootOf(RowTree tree) => tree.Slot < 0 ? tree.Root : tree.Slot < slots ? roots[tree.Slot] : 0;
 
-    internal void Fill(Catalog catalog, long lsn, long generation, nint[] source, int count)
+    internal void Fill(Catalog catalog, long lsn, long generation, RootTable source, int count)
     {
-        if (roots.Length < count)
-        {
-            roots = new nint[count + 16];
-        }
-
         engine.Arena.AddReader();
-        source.AsSpan(0, count).CopyTo(roots);
+        roots.CopyFrom(source, count);
         slots = count;
         Catalog = catalog;
         Lsn = lsn;

@@ -18,12 +18,6 @@ internal abstract class NodeVersions
     public abstract void Retire(nint node);
 }
 
-/// <summary>Roots of trees, one slot a tree; copying the array is what opening a view costs.</summary>
-internal sealed class RootTable(int slots)
-{
-    public nint[] Roots = new nint[slots];
-}
-
 /// <summary>
 /// A B+tree of rows in one order, in native memory.
 ///
@@ -73,8 +67,8 @@ internal sealed unsafe partial class RowTree
 
     public nint Root
     {
-        get => table.Roots[Slot < 0 ? 0 : Slot];
-        private set => table.Roots[Slot < 0 ? 0 : Slot] = value;
+        get => table[Slot < 0 ? 0 : Slot];
+        private set => table[Slot < 0 ? 0 : Slot] = value;
     }
 
     /// <summary>The tree becomes one of the engine's.</summary>

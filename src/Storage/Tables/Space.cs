@@ -14,6 +14,9 @@ internal sealed class SpaceState(uint id)
 {
     private long lastLsn;
     private long wholeLsn;
+
+    /// <summary>The engine's numbers of the last commits that have touched the space, and its rows.</summary>
+    public long TouchedIn, RowsTouchedIn;
     private ImmutableList<IndexDraft> drafts = [];
 
     public uint Id { get; } = id;
@@ -140,35 +143,5 @@ internal sealed class Space
         }
 
         return false;
-    }
-}
-
-/// <summary>All spaces at one moment; immutable.</summary>
-internal sealed class Catalog(long version, Dictionary<uint, Space> spaces)
-{
-    private DatabaseSchema? schema;
-
-    public long Version { get; } = version;
-
-    public IReadOnlyCollection<Space> Spaces => spaces.Values;
-
-    public DatabaseSchema Schema => schema ??= new DatabaseSchema(Version, spaces.Values.Select(space => space.Def));
-
-    public Space? Find(uint id) => spaces.GetValueOrDefault(id);
-
-    /// <summary>The catalog with one space added, replaced or (null) left out.</summary>
-    public Catalog With(uint id, Space? space)
-    {
-        var next = new Dictionary<uint, Space>(spaces);
-        if (space is null)
-        {
-            next.Remove(id);
-        }
-        else
-        {
-            next[id] = space;
-        }
-
-        return new Catalog(Version + 1, next);
     }
 }

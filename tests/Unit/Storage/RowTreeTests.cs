@@ -267,7 +267,7 @@ public sealed unsafe class RowTreeTests
             int viewing = random.Next(60);
             if (viewing == 0 && views.Count < 6)
             {
-                var view = new ReadView(null!);
+                var view = new ReadView(null!, new RootTable(0));
                 epochs.Open(view);
                 views.Add((view, Tree.Root, [.. model.Select(Text)]));
             }
