@@ -30,10 +30,14 @@ internal sealed class OwnerSamples(
     private readonly ConcurrentDictionary<uint, Known> tables = new();
     private long questions;
 
+    /// <summary>A walk over all tables follows a sixteenth as many questions, so its cost for each question is constant.</summary>
+    private int questionsUntilSweep;
+    private long bytes;
+
     /// <summary>Once the samples take so much memory, further tables are planned without one.</summary>
     public long MostBytes { get; init; } = 32L << 20;
 
-    public long Bytes => tables.Sum(table => table.Value.Sample?.Bytes ?? 0);
+    public long Bytes => Volatile.Read(ref bytes);
 
     public long EstimateRows(uint spaceId)
     {
@@ -80,11 +84,7 @@ internal sealed class OwnerSamples(
 
         long question = Interlocked.Increment(ref questions);
         await PoolThread.Anew;
-        foreach ((uint id, _) in tables.Where(other => IsUnused(other.Key, other.Value)))
-        {
-            Forget(id);
-        }
-
+        SweepIfDue();
         SpaceDef? definition = database.Schema.Space(spaceId);
         Answer?[] answers = await Task.WhenAll(map.Owners.Where(owner => owner != here).OrderByDescending(map.CountOf).Take(MostAsked)
             .Select(owner => TryAskAsync(owner, spaceId, sampled: 0, cancel))).ConfigureAwait(false);
@@ -102,7 +102,7 @@ internal sealed class OwnerSamples(
             : isForced || !ReferenceEquals(last.Definition, definition) || last.IsOutdatedBy(most);
         if (isWanted && await TryAskAsync(most.Owner, spaceId, SampleRows, cancel).ConfigureAwait(false) is { } taken)
         {
-            known.Note(question, () => known.Sample = known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, taken));
+            known.Note(question, () => Replace(known, known.Sample is null && Bytes >= MostBytes ? null : new Sample(definition, taken)));
         }
     }
 
@@ -116,12 +116,33 @@ internal sealed class OwnerSamples(
     private bool HasOwnSample(ShardMap map, long rows) =>
         map.Owners.Contains(here) && (map.Owners.Count == 1 || rows >= ISpreadSizes.LeastRows);
 
+    private void SweepIfDue()
+    {
+        if (Interlocked.Decrement(ref questionsUntilSweep) >= 0)
+        {
+            return;
+        }
+
+        Volatile.Write(ref questionsUntilSweep, tables.Count / 16);
+        foreach ((uint id, _) in tables.Where(other => IsUnused(other.Key, other.Value)))
+        {
+            Forget(id);
+        }
+    }
+
     private void Forget(uint spaceId)
     {
-        if (tables.ContainsKey(spaceId))
+        if (tables.ContainsKey(spaceId) && tables.TryRemove(spaceId, out Known? known))
         {
-            tables.TryRemove(spaceId, out _);
+            known.Note(question: long.MaxValue, () => Replace(known, null));
         }
+    }
+
+    /// <summary>Call this from <see cref="Known.Note"/>.</summary>
+    private void Replace(Known known, Sample? sample)
+    {
+        Interlocked.Add(ref bytes, (sample?.Bytes ?? 0) - (known.Sample?.Bytes ?? 0));
+        known.Sample = sample;
     }
 
     /// <summary>Returns null when the owner is away.</summary>

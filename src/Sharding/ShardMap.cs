@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -20,6 +22,9 @@ internal sealed class ShardMap
 
     private static readonly string Prefix = KeyFamily.BucketMap.Text;
 
+    /// <summary>By the number of buckets. Maps with one owner share these, because each placed table has such a map.</summary>
+    private static readonly ConcurrentDictionary<int, ushort[]> Zeros = new();
+
     private readonly string[] owners;
     private readonly ushort[] ownerOf;
 
@@ -38,14 +43,14 @@ internal sealed class ShardMap
     public bool IsUnplaced { get; private init; }
 
     /// <summary>Ranges of buckets, from 1 on, each by its last one.</summary>
-    public IReadOnlyList<(int Last, string Owner)> Ranges => field ??=
+    public IReadOnlyList<(int Last, string Owner)> Ranges => field ??= owners is [var only] ? [(BucketCount, only)] :
         [.. Enumerable.Range(1, ownerOf.Length).Where(bucket => bucket == ownerOf.Length || ownerOf[bucket] != ownerOf[bucket - 1]).Select(bucket => (bucket, OwnerOf(bucket)))];
 
     /// <summary>Keys of all maps in <c>_schema</c>.</summary>
     public static KeyRange AllKeys { get; } = new(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey(Prefix[..^1] + ";"), false);
 
     /// <summary>All buckets are one replicaset's.</summary>
-    public static ShardMap Whole(int buckets, string owner) => new([owner], new ushort[buckets]);
+    public static ShardMap Whole(int buckets, string owner) => new([owner], Zeros.GetOrAdd(buckets, static count => new ushort[count]));
 
     /// <summary>A new table of a tier without a replicaset.</summary>
     public static ShardMap Unplaced(int buckets, string home) => new([home], new ushort[buckets]) { IsUnplaced = true };
@@ -71,10 +76,11 @@ internal sealed class ShardMap
         var reader = new MsgPackReader(row);
         reader.ReadArrayHead();
         reader.Skip();
-        var ownerOf = new ushort[reader.ReadUInt32()];
+        int buckets = (int)reader.ReadUInt32();
         string[] owners = reader.ReadTexts();
-        if (owners.Length == 0)
-            return Unplaced(ownerOf.Length, home);
+        if (owners.Length <= 1)
+            return owners is [var only] ? Whole(buckets, only) : Unplaced(buckets, home);
+        var ownerOf = new ushort[buckets];
         int first = 0;
         for (int ranges = reader.ReadArrayHead() / 2; ranges > 0; ranges--)
         {
@@ -83,6 +89,27 @@ internal sealed class ShardMap
             first = behind;
         }
         return first == ownerOf.Length ? new ShardMap(owners, ownerOf) : throw new DbException(SqlStates.DataCorrupted, $"the bucket map of table {SpaceOf(row)} ends with bucket {first} of {ownerOf.Length}");
+    }
+
+    /// <summary>The replicasets that the rows of maps name. It parses no map, because each mark and each snapshot reads them all.</summary>
+    public static HashSet<string> OwnersIn(IndexCursor rows)
+    {
+        var owners = new HashSet<string>(StringComparer.Ordinal);
+        HashSet<string>.AlternateLookup<ReadOnlySpan<char>> bySpan = owners.GetAlternateLookup<ReadOnlySpan<char>>();
+        Span<char> buffer = stackalloc char[128];
+        while (rows.MoveNext())
+        {
+            var reader = new MsgPackReader(rows.Current);
+            reader.ReadArrayHead();
+            reader.Skip();
+            reader.Skip();
+            for (int count = reader.ReadArrayHead(); count > 0; count--)
+            {
+                ReadOnlySpan<byte> name = reader.ReadStringBytes();
+                bySpan.Add(Encoding.UTF8.TryGetChars(name, buffer, out int length) ? buffer[..length] : Encoding.UTF8.GetString(name));
+            }
+        }
+        return owners;
     }
 
     /// <param name="bucket">From 1.</param>
@@ -175,12 +202,15 @@ internal sealed class ShardMaps(string home)
     /// <summary>All replicasets but the home that have rows, in the statement's view.</summary>
     public IReadOnlyCollection<string> Owners(Transaction transaction)
     {
-        var owners = new HashSet<string>();
         using IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, ShardMap.AllKeys, descending: false);
-        while (rows.MoveNext())
-            owners.UnionWith(Parse(ShardMap.SpaceOf(rows.Current), rows.Current).Owners);
-        owners.Remove(home);
-        return owners;
+        return OthersIn(rows);
+    }
+
+    /// <summary>The same in an image of the home.</summary>
+    public IReadOnlyCollection<string> Owners(DatabaseImage image)
+    {
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, ShardMap.AllKeys);
+        return OthersIn(rows);
     }
 
     /// <summary>For each replicaset but the home, the tables of which it has buckets in an image of the home.</summary>
@@ -209,6 +239,13 @@ internal sealed class ShardMaps(string home)
     /// <summary>The map for estimates: the committed one, or the one last read while the table's CREATE is still open.</summary>
     public ShardMap? Recent(Database database, uint spaceId) => database.Schema.Space(spaceId) is not null ? FindNow(database, spaceId)
         : parsed.TryGet(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
+
+    private HashSet<string> OthersIn(IndexCursor rows)
+    {
+        HashSet<string> owners = ShardMap.OwnersIn(rows);
+        owners.Remove(home);
+        return owners;
+    }
 
     private ShardMap? Find(Transaction transaction, uint spaceId, ReadOnlySpan<byte> key)
     {

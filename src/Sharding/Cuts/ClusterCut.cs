@@ -9,11 +9,13 @@ public sealed class ClusterCut : IDisposable
     private readonly Database home;
     private readonly Dictionary<string, Place> places;
     private readonly CancellationToken cancel;
+    private readonly Lazy<IReadOnlyCollection<string>> holders;
     private readonly Lazy<ILookup<string, uint>> tables;
 
     internal ClusterCut(Coordinator coordinator, DatabaseImage image, Dictionary<string, Place> places, CancellationToken cancel)
     {
         (home, Image, this.places, this.cancel) = (coordinator.Database, image, places, cancel);
+        holders = new Lazy<IReadOnlyCollection<string>>(() => coordinator.Maps.Owners(image));
         tables = new Lazy<ILookup<string, uint>>(() => coordinator.Maps.TablesOfOwners(image));
     }
 
@@ -26,15 +28,15 @@ public sealed class ClusterCut : IDisposable
     public required bool HasParts { get; init; }
 
     /// <summary>The replicasets other than the home whose rows are in the cut.</summary>
-    public IReadOnlyList<string> Owners => [.. places.Keys.Where(tables.Value.Contains).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> Owners => [.. places.Keys.Where(holders.Value.Contains).Order(StringComparer.Ordinal)];
 
     /// <summary>The replicasets that hold rows and are left out.</summary>
-    public IReadOnlyList<string> Absent => [.. Unreached.Where(tables.Value.Contains).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> Absent => [.. Unreached.Where(holders.Value.Contains).Order(StringComparer.Ordinal)];
 
     internal IReadOnlyCollection<string> Unreached { get; init; } = [];
 
     /// <summary>False when the maps of the image name a replicaset that is neither in the cut nor known to be left out.</summary>
-    internal bool AccountsForAllOwners => tables.Value.All(owner => places.ContainsKey(owner.Key) || Unreached.Contains(owner.Key));
+    internal bool AccountsForAllOwners => holders.Value.All(owner => places.ContainsKey(owner) || Unreached.Contains(owner));
 
     /// <summary>The <see cref="Database.Activity"/> of each replicaset at its image.</summary>
     internal IReadOnlyDictionary<string, long> Activities { get; init; } = new Dictionary<string, long>();

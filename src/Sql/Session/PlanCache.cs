@@ -76,7 +76,8 @@ internal sealed class PlanCache : IBudgetedCache
 /// <summary>One plan cache for each combination of the settings that literals depend on.</summary>
 internal sealed class PlanCaches(PlanBudget budget, SqlStripe counts)
 {
-    private const int MostCaches = 64;
+    /// <summary>Each tenant with a database or a search path of its own has one. The budget limits their plans.</summary>
+    private const int MostCaches = 4096;
 
     private readonly ConcurrentDictionary<string, PlanCache> caches = new(StringComparer.Ordinal);
 
