@@ -298,21 +298,33 @@ internal sealed class SessionTransaction(
         return changes.Own;
     }
 
-    /// <summary>It has changed the catalog: the next statement loads its own.</summary>
+    /// <summary>It has changed the catalog: the next statement loads its own, unless the last load has all these changes.</summary>
     public void MarkDdl(IEnumerable<AuditEvent>? audited = null, bool isShared = true)
     {
         evaluation.RequireHome();
         changes.HasDdl = true;
         changes.HasSharedDdl |= isShared;
-        changes.Own = null;
+        if (changes.WritesInOwn != Storage?.WriteCount)
+        {
+            changes.Own = null;
+        }
+
         changes.Audited.AddRange(audited ?? []);
     }
 
-    /// <summary>Loads the catalog in the middle of a statement that changes it.</summary>
+    /// <summary>Loads the catalog in the middle of a statement that changes it. A load takes time for every table of the cluster.</summary>
     public CatalogState Reload()
     {
         changes.HasDdl = true;
-        return See(changes.Own = engine.Load(Storage!, changes.Latest));
+        Transaction current = Storage!;
+        if (changes.Own is not { } own || changes.WritesInOwn != current.WriteCount || own.SchemaVersion != current.Schema.Version
+            || own.Lsn < ((IInstance)engine).CatalogWriters.LastCommit || IsOutdated(own, current))
+        {
+            changes.Own = own = engine.Load(current, changes.Latest);
+            changes.WritesInOwn = current.WriteCount;
+        }
+
+        return See(own);
     }
 
     /// <summary>What the open statement has done to the catalog is taken back.</summary>

@@ -6,7 +6,10 @@ namespace Picodata.Sql;
 internal sealed class CatalogChanges
 {
     /// <summary>The catalog as the transaction has loaded it for itself; null when it must be loaded again.</summary>
-    public CatalogState? Own { get; set => (field, Latest) = (value, value ?? Latest); }
+    public CatalogState? Own { get; set => (field, Latest, WritesInOwn) = (value, value ?? Latest, null); }
+
+    /// <summary>The transaction's count of writes at the load of <see cref="Own"/>; null unless that has seen them all.</summary>
+    public int? WritesInOwn { get; set; }
 
     /// <summary>The transaction has made sure that the members of the cluster allow its changes.</summary>
     public bool HasCheckedMembers { get; set; }
