@@ -246,6 +246,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Predicate<ClusterFea
                 return WriteAll(text, $"{Quote(call.Function.Name)}(", ", ", ")", [.. call.Arguments]);
             case BoundCast { TypeModifier: -1 } cast when cast.Cast.Volatility == Volatility.Immutable || isZoned:
                 return cast.IsExplicit && !cast.Type.IsArray ? WriteAll(text, "CAST(", "", $" AS {cast.Type.Name})", cast.Operand) : Write(cast.Operand, text);
+            case BoundCast { IsExplicit: true, Cast.Volatility: Volatility.Immutable, Type.IsArray: false } sized:
+                return WriteAll(text, "CAST(", "", $" AS {TypeModifier.Format(sized.Type.Oid, sized.TypeModifier)})", sized.Operand);
             case BoundAggregate aggregate:
                 return IsPlain(aggregate.Function) && WriteAggregate(aggregate, text);
             case BoundWindowCall window:

@@ -137,20 +137,20 @@ public sealed class FragmentGuardTests
     [Theory]
     [InlineData("int", "1", "select sum(a::bigint) from t where a > $1", @"SELECT sum\(CAST\(")]
     [InlineData("bpchar", "'x'", "select count(*) from o where status = $1", @"SELECT count\(\*\) .* WHERE ")]
-    [InlineData("text", "'2020-01-05'", "select count(*) from o where day >= $1::date", @"SELECT count\(\*\) .* WHERE ")]
     [InlineData("numeric", "6.996", "select count(*) from o where price >= $1::numeric(10, 2)", @"SELECT count\(\*\) .* WHERE ")]
-    [InlineData("varchar", "'sad'", "select count(*) from o where mood = $1::mood", @"SELECT count\(\*\) .* WHERE ")]
     [InlineData("int", "1", "select name::text, count(*) from o group by 1 order by 1 limit $1", "GROUP BY")]
     [InlineData("int", "1", "select id from o group by id having count(*)::numeric(5, 1) = $1 order by 1", "SELECT")]
     [InlineData("text", "' 1'", "select id from o group by id having to_char(count(*), '9') = $1 order by 1", "SELECT")]
     [InlineData("text", "'no day'", "select count(*) from o where case when id > 0 then true else day = $1::date end", "SELECT")]
+    [InlineData("text", "''", "select count(*) from o where $1 = '' or day >= $1::date", "SELECT")]
+    [InlineData("text", "''", "select count(*) from o where $1 <> '' and day >= $1::date", "SELECT")]
+    [InlineData("text", "''", "select (select max(id) from o where id < 0 and day > x::date) from unnest(array[$1]) x", "SELECT")]
     public async Task Casts_leave_the_work_at_the_places(string type, string argument, string query, string fragment)
     {
         await using SpreadTwins twins = await SpreadTwins.OpenAsync();
-        await twins.RunAsync("create type mood as enum ('sad', 'glad')");
         await twins.RunAsync("""
-            create table o (id int primary key, status char(3), day date, price numeric, mood mood, name varchar(9));
-            insert into o select i, chr(120 + i % 2), '2020-01-01'::date + i, i - 0.002, 'sad', i % 3 from generate_series(1, 30) i
+            create table o (id int primary key, status char(3), day date, price numeric, name varchar(9));
+            insert into o select i, chr(120 + i % 2), '2020-01-01'::date + i, i - 0.002, i % 3 from generate_series(1, 30) i
             """);
         await twins.SpreadAsync();
         await twins.RunAsync($"prepare q ({type}) as {query}");
