@@ -14,7 +14,7 @@ internal sealed partial class PlanCompiler
         MergeClauseShape[] clauses = [.. merge.Clauses.Select((clause, i) => MergeClause(merge, clause, conditions[i], source, locator))];
         var shape = new MergeShape(source, locator, clauses)
         {
-            BatchedSpace = merge.Table.IsRouted || source.IsVolatile || source.LocksPerRow || isVolatile ? null : merge.Table.SpaceId,
+            BatchedSpace = merge.Table.IsRouted || source.IsVolatile || isVolatile || scope.LocksPerRow ? null : merge.Table.SpaceId,
         };
         return context => new MergeRun(shape, context);
     }

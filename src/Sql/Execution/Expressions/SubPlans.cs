@@ -60,7 +60,7 @@ internal abstract class SubPlanEvaluator(CompiledNode plan, CellBinding[] bindin
     {
         Bind(row, context);
         SubPlanState kept = State(context);
-        if (Plan.DependsOnRound || (Plan.IsVolatile && !Plan.IsFixed))
+        if (Plan.DependsOnRound || ((Plan.IsVolatile || Plan.LocksPerRow) && !Plan.IsFixed))
         {
             return Result(Run(kept, context), context);
         }

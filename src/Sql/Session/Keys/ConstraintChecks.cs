@@ -43,22 +43,17 @@ internal sealed class ConstraintChecks(
     public bool HasDeferred =>
         frame.Running is not null || triggers.HasDeferred || deferred.HasWaiting || pendingChecks.HasRows(transaction.Storage);
 
-    /// <summary>Ends a suspended portal before a COMMIT, unless a deferred trigger may still fetch from it.</summary>
-    public void DropUnreadRows()
-    {
-        if (frame.Running is { } portal && !triggers.HasDeferred)
-        {
-            frame.Close(portal);
-        }
-    }
-
     /// <summary>Runs the triggers and checks that were deferred to the end of the transaction.</summary>
     public async ValueTask FinishDeferredAsync()
     {
-        frame.Settle();
         if (triggers.HasDeferred)
         {
+            frame.Settle(); // a trigger may fetch from the suspended portal
             await FinishTriggersAsync().ConfigureAwait(false);
+        }
+        else if (frame.Running is { } abandoned)
+        {
+            frame.Close(abandoned);
         }
 
         if (deferred.HasWaiting)

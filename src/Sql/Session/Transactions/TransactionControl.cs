@@ -35,7 +35,6 @@ internal sealed class TransactionControl(
                 Begin(statement);
                 return statement.Verb == TransactionVerb.Begin ? "BEGIN" : "START TRANSACTION";
             case TransactionVerb.Commit:
-                constraints.DropUnreadRows();
                 return await CommitCommandAsync(statement.AndChain).ConfigureAwait(false);
             case TransactionVerb.Rollback:
                 RollbackCommand(statement.AndChain);

@@ -250,7 +250,9 @@ public sealed class BatchedWriteTests
 
         Assert.Equal(SqlStates.QueryCanceled, (await Assert.ThrowsAsync<DbException>(() => update)).SqlState);
         slow.SetResult();
-        Assert.Equal("(t)", await other.RunAsync("select last_value < 5100 from ids"));
+
+        // The home's own rows may all have come first.
+        Assert.Equal("(t)", await other.RunAsync("select last_value < 5150 from ids"));
     }
 
     [Fact]

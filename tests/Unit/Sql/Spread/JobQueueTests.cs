@@ -14,6 +14,8 @@ public sealed class JobQueueTests
     [InlineData($"update job j set state = 'run' from worker w, {Next} where j.id = n.id and w.queue = 1")]
     [InlineData($"delete from job j using worker w, {Next} where j.id = n.id and w.queue = 1")]
     [InlineData($"merge into job j using (select n.id from worker w, {Next} where w.queue = 1) s on j.id = s.id when matched then delete")]
+    [InlineData("merge into job j using (select i from generate_series(1, 151, 50) i) s on j.id = s.i when matched and 0 < "
+        + "(select id from job where queue = j.queue and id <= 151 order by id limit 1 offset 1 for update skip locked) then delete")]
     public async Task Workers_of_one_queue_get_different_jobs(string take)
     {
         await using SpreadTwins twins = await OpenAsync();
