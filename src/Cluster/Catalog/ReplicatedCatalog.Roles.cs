@@ -227,7 +227,15 @@ public sealed partial class ReplicatedCatalog
             throw new InvalidDataException($"{RaftDirectory} has no set of voters, but this instance has applied index {environment.Identity.HighestIndex} as one of them");
         Volatile.Write(ref votedIndex, 0);
         RaftVoter started = await RaftVoter.StartAsync(settings, new Sink(this), environment.Files, environment.Network, environment.Logging, cancel).ConfigureAwait(false);
-        environment.Identity.NotePlaces([RaftFolder, $"{RaftFolder}/wal", $"{RaftFolder}/wal/checkpoint", $"{RaftFolder}/wal/state"]);
+        try
+        {
+            environment.Identity.NotePlaces([RaftFolder, $"{RaftFolder}/wal", $"{RaftFolder}/wal/checkpoint", $"{RaftFolder}/wal/state"]);
+        }
+        catch
+        {
+            await started.DisposeAsync().ConfigureAwait(false); // the next attempt opens the same files
+            throw;
+        }
         voter = started;
         TellRoleChange();
     }
