@@ -25,9 +25,6 @@ internal sealed partial class Engine : IDisposable
     private readonly ConcurrentQueue<CommitUndo> released = new();
     private readonly Stack<CommitUndo> spareUndo = [];
     private readonly Stack<ReadView> spareViews = [];
-
-    /// <summary>Of views that were disposed of. Those are not used again, because their owners may dispose of them twice.</summary>
-    private readonly Stack<RootTable> spareRoots = [];
     private CommitUndo? draining;
     private int drained;
     private readonly Queue<(nint Row, long Sequence)> graveyard = [];
@@ -118,7 +115,7 @@ internal sealed partial class Engine : IDisposable
     {
         lock (Gate)
         {
-            var view = new ReadView(this, spareRoots.TryPop(out RootTable? spare) ? spare : new RootTable(0));
+            var view = new ReadView(this, roots.RentCopy());
             Open(view);
             return view;
         }
@@ -261,10 +258,7 @@ internal sealed partial class Engine : IDisposable
             }
 
             Close(view, DrainAtOnce);
-            if (spareRoots.Count < 16)
-            {
-                spareRoots.Push(view.Roots);
-            }
+            roots.Return(view.Roots); // The view itself is not used again, because its owner may dispose of it twice.
         }
 
         FreeGarbage(view);

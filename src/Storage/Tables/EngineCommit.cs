@@ -7,9 +7,6 @@ internal sealed unsafe partial class Engine
 {
     private CommitUndo applying = new();
 
-    /// <summary>Numbers the commit that is being applied. One that fails has a number too.</summary>
-    private long attempts = 1;
-
     /// <summary>
     /// Applies what a transaction wrote and hands it to the log: all of it or, when an exception leaves, nothing. Rows of the journal
     /// belong to the tables afterwards.
@@ -71,9 +68,10 @@ internal sealed unsafe partial class Engine
     private void BeginApplying()
     {
         DrainReleased(DrainAtOnce);
+        long attempt = applying.Attempt + 1;
         applying = spareUndo.TryPop(out CommitUndo? spare) ? spare : new CommitUndo();
         applying.PreviousLsn = appliedLsn;
-        attempts++;
+        applying.Attempt = attempt;
     }
 
     private void Publish(CommitFork fork)
@@ -170,15 +168,15 @@ internal sealed unsafe partial class Engine
 
     private void TouchRows(SpaceState state)
     {
-        state.RowsTouchedIn = attempts;
+        state.RowsTouchedIn = applying.Attempt;
         Touch(state);
     }
 
     private void Touch(SpaceState state)
     {
-        if (state.TouchedIn != attempts)
+        if (state.TouchedIn != applying.Attempt)
         {
-            state.TouchedIn = attempts;
+            state.TouchedIn = applying.Attempt;
             applying.Touched.Add((state, state.LastLsn));
         }
     }
@@ -203,7 +201,7 @@ internal sealed unsafe partial class Engine
         if (change.After is { } after)
         {
             Touch(after.State);
-            if (change.Before is { } before && !change.DropsRows && before.State.RowsTouchedIn == attempts)
+            if (change.Before is { } before && !change.DropsRows && before.State.RowsTouchedIn == applying.Attempt)
             {
                 // the new trees were built when the index was made; rows of this transaction came after
                 Alteration.Refill(after, before);

@@ -49,7 +49,7 @@ internal sealed partial class Engine
     /// <summary>Under the gate.</summary>
     internal void BeginLoan()
     {
-        var shown = new ReadView(this, new RootTable(0));
+        var shown = new ReadView(this, roots.RentCopy());
         Open(shown);
         lent = loanView = shown;
     }

@@ -6,12 +6,14 @@ namespace Picodata.Storage;
 /// </summary>
 internal sealed class RootTable(int slots)
 {
-    private const int PageSlots = 64;
+    private const int PageSlots = 64, MostSpare = 16;
 
     private nint[] roots = new nint[slots];
 
     /// <summary>The number of writes to each page of the original.</summary>
     private long[] versions = new long[PagesOf(slots)];
+
+    private Stack<RootTable>? spareCopies;
 
     public int Capacity => roots.Length;
 
@@ -22,6 +24,17 @@ internal sealed class RootTable(int slots)
         {
             roots[slot] = value;
             versions[slot / PageSlots]++;
+        }
+    }
+
+    /// <summary>A copy of this table in any earlier state, for <see cref="CopyFrom"/>.</summary>
+    public RootTable RentCopy() => spareCopies?.TryPop(out RootTable? spare) == true ? spare : new RootTable(0);
+
+    public void Return(RootTable copy)
+    {
+        if ((spareCopies ??= []).Count < MostSpare)
+        {
+            spareCopies.Push(copy);
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class SpaceState(uint id)
     private long lastLsn;
     private long wholeLsn;
 
-    /// <summary>The engine's numbers of the last commits that have touched the space, and its rows.</summary>
+    /// <summary>The <see cref="CommitUndo.Attempt"/> of the last commits that have touched the space, and its rows.</summary>
     public long TouchedIn, RowsTouchedIn;
     private ImmutableList<IndexDraft> drafts = [];
 

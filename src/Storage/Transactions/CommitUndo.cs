@@ -37,6 +37,9 @@ internal sealed class CommitUndo
     /// <summary>Spaces that were changed, with the LSN of the change before.</summary>
     internal List<(SpaceState Space, long LastLsn)> Touched { get; } = [];
 
+    /// <summary>Numbers the commits that the engine has begun to apply, also those that failed. It outlasts <see cref="Clear"/>.</summary>
+    internal long Attempt { get; set; }
+
     /// <summary>Newest commit before this one.</summary>
     internal long PreviousLsn { get; set; }
 
