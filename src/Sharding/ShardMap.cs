@@ -47,7 +47,7 @@ internal sealed class ShardMap
         [.. Enumerable.Range(1, ownerOf.Length).Where(bucket => bucket == ownerOf.Length || ownerOf[bucket] != ownerOf[bucket - 1]).Select(bucket => (bucket, OwnerOf(bucket)))];
 
     /// <summary>Keys of all maps in <c>_schema</c>.</summary>
-    public static KeyRange AllKeys { get; } = new(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey(Prefix[..^1] + ";"), false);
+    public static KeyRange AllKeys { get; } = SystemSpaces.SchemaKeys(Prefix);
 
     /// <summary>All buckets are one replicaset's.</summary>
     public static ShardMap Whole(int buckets, string owner) => new([owner], Zeros.GetOrAdd(buckets, static count => new ushort[count]));

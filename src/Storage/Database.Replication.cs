@@ -37,9 +37,7 @@ public sealed partial class Database
         var reigns = new List<ReignRow>();
         if (view.Catalog.Find(SystemSpaces.Schema)?.Primary is null)
             return reigns;
-        string prefix = KeyFamily.Reign.Text;
-        var keys = new KeyRange(SystemSpaces.SchemaKey(prefix), true, SystemSpaces.SchemaKey(prefix[..^1] + ";"), false);
-        using IndexCursor cursor = view.OpenCursor(SystemSpaces.Schema, 0, keys, descending: false);
+        using IndexCursor cursor = view.OpenCursor(SystemSpaces.Schema, 0, SystemSpaces.SchemaKeys(KeyFamily.Reign.Text), descending: false);
         while (cursor.MoveNext())
         {
             if (TryReadReign(cursor.Current, out ReignRow reign))

@@ -70,8 +70,7 @@ internal static class StandbyRows
     /// <param name="prefix">Ends with a colon.</param>
     private static List<RowChange> Find(DatabaseImage image, string prefix)
     {
-        var keys = new KeyRange(SystemSpaces.SchemaKey(prefix), true, SystemSpaces.SchemaKey(prefix[..^1] + ";"), false);
-        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, keys);
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, SystemSpaces.SchemaKeys(prefix));
         var found = new List<RowChange>();
         while (rows.MoveNext())
         {

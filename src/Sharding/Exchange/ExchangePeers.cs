@@ -42,10 +42,10 @@ public sealed class ExchangePeers(IPeerNetwork network, Func<string, string?> ad
         {
             try
             {
-                frames ??= new BranchFrames(Wait(opening));
+                frames ??= new BranchFrames(opening.WaitAsync(BranchWire.Silence, time, cancel).GetAwaiter().GetResult());
                 Task<bool> reading = frames.ReadAsync(closing.Token).AsTask();
                 frames.WaitAsync(reading, time, cancel).AsTask().GetAwaiter().GetResult();
-                BranchReply page = Wait(reading) ? frames.Reply() : throw new EndOfStreamException("it has stopped sending rows");
+                BranchReply page = reading.Result ? frames.Reply() : throw new EndOfStreamException("it has stopped sending rows");
                 Current = page.Bytes;
                 return page.First != 0;
             }
@@ -70,8 +70,6 @@ public sealed class ExchangePeers(IPeerNetwork network, Func<string, string?> ad
             closing.Cancel();
             _ = CloseAsync();
         }
-
-        private T Wait<T>(Task<T> task) => (task.IsCompleted ? task : task.WaitAsync(BranchWire.Silence, time, cancel)).GetAwaiter().GetResult();
 
         private async Task CloseAsync()
         {

@@ -9,9 +9,8 @@ internal static class SchemaRows
     public static List<byte[]> Read(Database database, string prefix)
     {
         var found = new List<byte[]>();
-        var range = new KeyRange(SystemSpaces.SchemaKey(prefix), true, SystemSpaces.SchemaKey(prefix[..^1] + ";"), false);
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        using IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, range, descending: false);
+        using IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, SystemSpaces.SchemaKeys(prefix), descending: false);
         while (rows.MoveNext())
         {
             found.Add(rows.Current.ToArray());

@@ -15,7 +15,6 @@ internal sealed class LogReplay
     private readonly RecoveryProgress progress;
     private readonly RunningVClock clock;
     private readonly SyncLimbo limbo;
-    private readonly SynchronousSpaces synchronous;
     private RecoveredRow[] rows = new RecoveredRow[64];
 
     public LogReplay(Engine engine, IFileSystem files, VClock start, RecoveryReport report, RecoveryProgress progress)
@@ -25,8 +24,7 @@ internal sealed class LogReplay
         this.report = report;
         this.progress = progress;
         clock = new RunningVClock(start);
-        synchronous = new SynchronousSpaces(engine);
-        limbo = new SyncLimbo(synchronous.Contains, pending => Apply(pending.Rows, pending.File, pending.Offset));
+        limbo = new SyncLimbo(IsSync, pending => Apply(pending.Rows, pending.File, pending.Offset));
     }
 
     public VClock Clock => clock.ToVClock();
@@ -110,13 +108,15 @@ internal sealed class LogReplay
         Array.Clear(rows, 0, count); // They would keep the block alive.
     }
 
+    private bool IsSync(uint spaceId) => engine.Catalog.Find(spaceId) is { Def.IsSync: true };
+
     /// <summary>False if the transaction needs no confirmation, so that it can be applied before all its rows are converted.</summary>
     private bool MayWait(in LogTransaction transaction)
     {
         uint last = 0;
         foreach (ref readonly LogRow row in transaction.Rows)
         {
-            if (row.Body.SpaceId != last && synchronous.Contains(last = row.Body.SpaceId))
+            if (row.Body.SpaceId != last && IsSync(last = row.Body.SpaceId))
                 return true;
         }
         return !limbo.IsEmpty;

@@ -29,6 +29,7 @@ internal static class DefinitionReader
                 IsTemporary = flags.IsTemporary,
                 IsLocal = flags.IsLocal,
                 IsView = flags.IsView,
+                IsSync = flags.IsSync,
                 Tuple = tuple.ToArray(),
             };
         }
@@ -147,6 +148,9 @@ internal static class DefinitionReader
                     break;
                 case "view":
                     flags = flags with { IsView = reader.ReadBoolean() };
+                    break;
+                case "is_sync" when reader.PeekKind() == MsgPackKind.Boolean:
+                    flags = flags with { IsSync = reader.ReadBoolean() };
                     break;
                 case "group_id":
                     flags = flags with { IsLocal = reader.ReadUInt32() == 1 };
@@ -318,5 +322,5 @@ internal static class DefinitionReader
         return part.Field >= 0 ? part : throw new InvalidDataException("a part of the key has no field");
     }
 
-    private readonly record struct SpaceFlags(bool IsTemporary, bool IsLocal, bool IsView);
+    private readonly record struct SpaceFlags(bool IsTemporary, bool IsLocal, bool IsView, bool IsSync);
 }

@@ -63,6 +63,9 @@ public sealed record SpaceDef(uint Id, uint Owner, string Name, string Engine, u
     /// <summary>True for views (no rows of their own).</summary>
     public bool IsView { get; init; }
 
+    /// <summary>Tarantool's <c>is_sync</c>: in its logs, a change of this space counts only after its confirmation.</summary>
+    public bool IsSync { get; init; }
+
     /// <summary>The row of <c>_space</c> (MessagePack array).</summary>
     public required ReadOnlyMemory<byte> Tuple { get; init; }
 
@@ -114,6 +117,9 @@ public static class SystemSpaces
         key.WriteString(name);
         return key.ToArray();
     }
+
+    /// <summary>The keys of <c>_schema</c> whose names begin with a prefix, which must end with a colon.</summary>
+    public static KeyRange SchemaKeys(string prefix) => new(SchemaKey(prefix), true, SchemaKey(prefix[..^1] + ";"), false);
 
     /// <summary>True for a row of <c>_pico_table</c> that tells of a table DISTRIBUTED GLOBALLY: [id, name, distribution, ...], the distribution being {"Global": nil} or another.</summary>
     public static bool IsGlobalTable(ReadOnlySpan<byte> definition)

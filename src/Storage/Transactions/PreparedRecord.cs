@@ -143,10 +143,6 @@ internal static class PreparedRecord
         return new RecoveredRow(RecoveredOperation.Insert, SystemSpaces.Schema, row.WrittenMemory);
     }
 
-    /// <summary>Rows whose key begins so: ';' comes behind ':'.</summary>
-    private static IndexCursor Open(ReadView view, string start)
-    {
-        string from = Prefix + start;
-        return view.OpenCursor(SystemSpaces.Schema, 0, new KeyRange(SystemSpaces.SchemaKey(from), true, SystemSpaces.SchemaKey(from[..^1] + ";"), false), descending: false);
-    }
+    private static IndexCursor Open(ReadView view, string start) =>
+        view.OpenCursor(SystemSpaces.Schema, 0, SystemSpaces.SchemaKeys(Prefix + start), descending: false);
 }

@@ -118,7 +118,6 @@ internal sealed record NamedRecord(string Name, uint Xid, long PreparedAt, uint 
 
     private string PrefixOf(string section) => $"{KeyFamily.NamedTransactionPart.Text}{section}:{Convert.ToHexString(Encoding.UTF8.GetBytes(Name))}:";
 
-    /// <param name="prefix">Ends with a colon, behind which the semicolon sorts.</param>
-    private static IndexCursor Open(Transaction transaction, string prefix) => transaction.OpenCursor(
-        SystemSpaces.Schema, 0, new KeyRange(SystemSpaces.SchemaKey(prefix), true, SystemSpaces.SchemaKey(prefix[..^1] + ";"), false), descending: false);
+    private static IndexCursor Open(Transaction transaction, string prefix) =>
+        transaction.OpenCursor(SystemSpaces.Schema, 0, SystemSpaces.SchemaKeys(prefix), descending: false);
 }
