@@ -15,6 +15,7 @@ namespace Picodata.Cluster;
 /// G5 No step lowers the number of in-sync copies except an election (which keeps those that answered), and an expel that an administrator asked for.
 /// G6 A primary that cannot write, and says so, is relieved by an in-sync member that can, when so many members can write as commits need; else it stays, for who reads.
 /// G7 A member that is being expelled becomes primary when no other member in sync can. Those that stay then copy its rows, and take over.
+/// G8 A primary that is alive but cannot begin its term, because it cannot write or has given up its rows, is replaced by an election.
 /// </summary>
 public static class Governor
 {
@@ -157,7 +158,7 @@ public static class Governor
 
         if (view.Sight(reign.Primary)!.Report.Role != ReplicationRole.Primary)
         {
-            return null;
+            return Substitute(view, reign);
         }
 
         if (view.Sight(reign.Primary)!.Report.UnwritableFor > view.Timings.UnwritableLimit && Relief(view, replicaset, reign) is { } relief)
@@ -172,6 +173,15 @@ public static class Governor
 
         string? stranded = view.Model.MembersOf(replicaset.Name).Select(row => row.Name).FirstOrDefault(name => !reign.InSync.Contains(name) && view.IsStranded(name, reign));
         return stranded is null ? null : new GovernorStep.Switchover(replicaset.Name, reign.Primary, reign.Primary, $"{stranded} has promised a later term", view.TermAbove(reign));
+    }
+
+    /// <summary>G8. Null while the primary may still begin its term, or nobody could do better.</summary>
+    private static GovernorStep.Elect? Substitute(View view, ReignRow reign)
+    {
+        bool isUnable = !view.CanRule(reign.Primary) || view.Sight(reign.Primary)!.Report.UnwritableFor > view.Timings.UnwritableLimit;
+        return isUnable && reign.InSync.Any(name => view.CanRule(name) && view.CanWrite(name))
+            ? Election(view, reign, $"primary {reign.Primary}: it cannot begin its term")
+            : null;
     }
 
     /// <summary>

@@ -134,6 +134,19 @@ public sealed class GovernorTests
     }
 
     [Fact]
+    public void A_primary_that_cannot_begin_its_term_is_replaced()
+    {
+        ClusterBuilder builder = Pair();
+        InstanceSight named = builder.Sight("default_1_1"), other = builder.Sight("default_1_2");
+        InstanceSight full = Unwritable(named, Timings.UnwritableLimit * 2), empty = builder.Sight("default_1_1", role: ReplicationRole.NeedsCopy);
+
+        Assert.Empty(Steps(builder, builder.See(named, other)));
+        Assert.Empty(Steps(builder, builder.See(full, Unwritable(other, Timings.StepRetry))));
+        Assert.Contains("default_1_2", Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(full, other)))).Ask);
+        Assert.Equal(["default_1_2"], Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(empty, other)))).Ask);
+    }
+
+    [Fact]
     public void Nobody_who_cannot_write_becomes_primary_by_a_wish()
     {
         ClusterBuilder builder = Pair();
