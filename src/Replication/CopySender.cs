@@ -13,13 +13,16 @@ internal static class CopySender
 {
     internal const int FrameBytes = 256 << 10;
 
-    public static async Task RunAsync(Database database, PrimaryReign primary, Opening asked, Stream stream, TimeProvider time, CancellationToken cancel)
+    /// <param name="handsOver">The log must stand still, so no new member can be registered.</param>
+    public static async Task RunAsync(
+        Database database, PrimaryReign primary, Func<bool> handsOver, Opening asked, Stream stream, TimeProvider time, CancellationToken cancel)
     {
         using var silence = new SilenceLimit(ReplicationWire.CopySilence, time, cancel, primary.Ended);
         try
         {
             database.RegisterInstance(
-                asked.Instance, uuid => primary.Reign.Members.Any(member => member.Uuid == uuid), () => !primary.Ended.IsCancellationRequested && database.Reigns() is [.., var last] && last.Term == primary.Term);
+                asked.Instance, uuid => primary.Reign.Members.Any(member => member.Uuid == uuid),
+                () => !primary.Ended.IsCancellationRequested && !handsOver() && database.Reigns() is [.., var last] && last.Term == primary.Term);
         }
         catch (DbException refused)
         {

@@ -29,7 +29,8 @@ internal interface IReplicaFeed
 ///    own alone. It never goes back. It does not move while acknowledgements are frozen (fenced, deposed), while the lease is gone, and while the
 ///    in-sync set is smaller than <c>min_in_sync</c>.
 /// P2 The in-sync set is the catalog's (<see cref="Take"/>). A member that has nearly caught up is waited for, and is proposed only when it has everything that is
-///    committed (<see cref="NextChange"/>): from the moment at which the catalog may have it in the set, it can be promoted. In async mode nobody waits, and it is proposed at once.
+///    committed (<see cref="NextChange"/>): from the moment at which the catalog may have it in the set, it can be promoted. In async mode
+///    it needs what was synced when it began to count, because another replicaset may rely on those rows.
 ///    One that was told to stop is not proposed: taking it out again would need the catalog, whose leader may be that very member.
 /// P3 An acknowledgement counts only from a stream of this term; a member of the set that comes back with less than it had acknowledged has lost rows and
 ///    is proposed for removal. So is one that owes an acknowledgement for longer than the replication timeout, however often it has opened a new stream meanwhile.
@@ -52,6 +53,7 @@ internal sealed class PrimaryReign : IDisposable
     private long commit;
     private long held;
     private bool frozen;
+    private bool hasStranger;
     private volatile AnswerRule answers = AnswerRule.WithLease;
 
     /// <param name="release">Lets go what waits for commits up to an LSN.</param>
@@ -173,7 +175,7 @@ internal sealed class PrimaryReign : IDisposable
 
     private void TakeWritten(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows, ReadOnlyMemory<byte> owned)
     {
-        List<IReplicaFeed> feeds = [];
+        List<IReplicaFeed> feeds;
         lock (sync)
         {
             Volatile.Write(ref written, lastLsn);
@@ -184,6 +186,7 @@ internal sealed class PrimaryReign : IDisposable
             else if (!owned.IsEmpty)
                 Ring.Add(new BatchRing.Batch(afterLsn, lastLsn, owned, rented: null));
             long now = time.GetTimestamp();
+            feeds = [];
             foreach (ReplicaState replica in replicas.Values)
             {
                 if (replica.OwesSince == 0)
@@ -325,9 +328,13 @@ internal sealed class PrimaryReign : IDisposable
             }
             foreach (ReplicaState replica in replicas.Values.Where(replica => !reign.InSync.Contains(replica.Name) && (replica.IsProposed || (!IsStopping(replica) && HasCaughtUp(replica)))))
             {
-                replica.IsProposed = true;
-                Judge();
-                if (replica.Acknowledged >= commit || options.IsAsync)
+                if (!replica.IsProposed)
+                {
+                    (replica.IsProposed, replica.CountsAfter) = (true, ownSynced);
+                    Judge();
+                    MoveCommit();
+                }
+                if (replica.Acknowledged >= (options.IsAsync ? replica.CountsAfter : commit))
                     return new InSyncChange(replica.Name, true, "caught up");
 #if PLANTED_BUGS
                 if (PlantedBugs.AddsTooEarly)
@@ -405,6 +412,7 @@ internal sealed class PrimaryReign : IDisposable
             gone.Feed?.End();
             replicas.Remove(gone.Name);
         }
+        hasStranger = reign.InSync.Any(name => name != options.Name && !replicas.ContainsKey(name));
     }
 
     /// <summary>
@@ -457,14 +465,14 @@ internal sealed class PrimaryReign : IDisposable
             lowest = written;
 #endif
         // a member of the set that is no member of the replicaset any more acknowledges nothing: the catalog takes it out with the expulsion
-        foreach (string name in reign.InSync.Where(name => name != options.Name && !replicas.ContainsKey(name)))
+        if (hasStranger)
             return commit;
 #if PLANTED_BUGS
         if (PlantedBugs.WaitsForOneReplica && replicas.Values.Any(Counts))
             return Math.Min(lowest, replicas.Values.Where(Counts).Max(replica => replica.Acknowledged));
 #endif
-        foreach (ReplicaState replica in replicas.Values.Where(Counts))
-            lowest = Math.Min(lowest, replica.Acknowledged);
+        foreach (ReplicaState replica in replicas.Values)
+            lowest = Counts(replica) ? Math.Min(lowest, replica.Acknowledged) : lowest;
         return lowest;
     }
 
@@ -526,6 +534,9 @@ internal sealed class PrimaryReign : IDisposable
         public IReplicaFeed? Feed { get; set; }
 
         public bool IsProposed { get; set; }
+
+        /// <summary>While it is proposed: waits for later LSNs have included it.</summary>
+        public long CountsAfter { get; set; }
 
         public bool IsLeaving { get; set; }
 

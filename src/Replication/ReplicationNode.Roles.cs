@@ -27,7 +27,7 @@ public sealed partial class ReplicationNode
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel, disposing.Token);
         if (asked.WantsCopy)
         {
-            await CopySender.RunAsync(database, present, asked, stream, environment.Time, all.Token).ConfigureAwait(false);
+            await CopySender.RunAsync(database, present, () => HandsOver, asked, stream, environment.Time, all.Token).ConfigureAwait(false);
             return;
         }
         LogVerdict verdict = LogComparison.Compare(database.Reigns(), database.LogLsn, asked.Position);
@@ -199,7 +199,6 @@ public sealed partial class ReplicationNode
             return;
         }
         primary?.Dispose();
-        Volatile.Write(ref handsOver, false);
         Volatile.Write(ref handedOverAt, 0);
         Touch();
         var begun = new PrimaryReign(newer, database.ReleaseCommitsUpTo, options, environment.Time, database.SyncedLogLsn, known);
@@ -242,7 +241,7 @@ public sealed partial class ReplicationNode
     {
         if (Volatile.Read(ref reignIsLost) || Role != ReplicationRole.Primary)
             return;
-        if (Volatile.Read(ref handsOver))
+        if (HandsOver)
         {
             database.RefuseSharedWrites(HandingOver);
         }
@@ -252,7 +251,7 @@ public sealed partial class ReplicationNode
         }
         else if (present.HasEnoughInSync)
         {
-            database.AllowSharedWrites(() => primary == present && Role == ReplicationRole.Primary && !Volatile.Read(ref reignIsLost) && !Volatile.Read(ref handsOver));
+            database.AllowSharedWrites(() => primary == present && Role == ReplicationRole.Primary && !Volatile.Read(ref reignIsLost) && !HandsOver);
             problem = null;
         }
         else
@@ -277,6 +276,8 @@ public sealed partial class ReplicationNode
         Bar(newer.Term);
         await StopFollowingAsync().ConfigureAwait(false);
         Depose();
+        if (newer.Term > reign?.Term)
+            ForgetCommitsBeyondLog();
         promise.Raise(newer.Term); // a full disk must not leave a primary behind that is none
         reign = newer;
         problem = null;
@@ -316,7 +317,7 @@ public sealed partial class ReplicationNode
             return Ticker.Quick;
         if (primary is not { } present || Role != ReplicationRole.Primary)
             return WatchingPace;
-        bool isSettled = !Volatile.Read(ref reignIsLost) && !Volatile.Read(ref handsOver) && !IsCutOff && options.MayAcknowledge();
+        bool isSettled = !Volatile.Read(ref reignIsLost) && !HandsOver && !IsCutOff && options.MayAcknowledge();
         return !isSettled || !present.IsIdle ? Ticker.Quick : present.IsFollowed ? FeedingPace : WatchingPace;
     }
 
@@ -345,8 +346,7 @@ public sealed partial class ReplicationNode
         if (Volatile.Read(ref handedOverAt) is > 0 and var at && environment.Time.GetElapsedTime(at) > options.ReplicationTimeout)
         {
             // nobody has taken over
-            Volatile.Write(ref handedOverAt, 0);
-            Volatile.Write(ref handsOver, false);
+            Interlocked.CompareExchange(ref handedOverAt, 0, at);
             SetWritable(present);
         }
         WatchTouch(present);

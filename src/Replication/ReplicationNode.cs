@@ -11,7 +11,7 @@ namespace Picodata.Replication;
 /// M1 Transitions (reigns, fences, hand-overs, the end) happen one after another.
 /// M2 Shared rows are written by sessions only while this is primary, and applied from a stream only while it follows: the database refuses sessions
 ///    (40001) at all other times, and <see cref="Apply"/> refuses terms below the promise.
-/// M3 The database's gate is set as long as the node lives; only <see cref="PrimaryReign"/> and <see cref="TakeCommit"/> move it.
+/// M3 The database's gate is set as long as the node lives; only <see cref="PrimaryReign"/> and <see cref="TakeCommit"/> advance it.
 /// M4 A term begins with its row. When that row could not be written, writes are refused until it can.
 /// M5 When <see cref="DisposeAsync"/> has ended, nothing here touches the database any more: the host frees its memory next.
 /// </summary>
@@ -48,7 +48,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     private long knownCommit;
     private long reignLsn;
     private bool reignIsLost;
-    private bool handsOver;
+    private int handOvers;
     private long handedOverAt;
     private bool isDisposed;
     private readonly CallsInProgress uses = new();
@@ -139,6 +139,9 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
 
     internal Questions Questions { get; }
 
+    /// <summary>A hand-over waits for the replicas, or has ended and waits for the next term. Several may overlap.</summary>
+    private bool HandsOver => Volatile.Read(ref handOvers) > 0 || Volatile.Read(ref handedOverAt) != 0;
+
     /// <inheritdoc/>
     public long PromisedTerm => promise.Term;
 
@@ -212,7 +215,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         if (primary is not { } present || Role != ReplicationRole.Primary || !uses.TryEnter())
             throw new PeerException(PeerFailure.Refused, $"{options.Name} is not primary");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, disposing.Token);
-        Volatile.Write(ref handsOver, true);
+        Interlocked.Increment(ref handOvers);
         ticker.Stir();
         try
         {
@@ -222,14 +225,11 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             Volatile.Write(ref handedOverAt, environment.Time.GetTimestamp());
             return ReadPosition();
         }
-        catch
-        {
-            Volatile.Write(ref handsOver, false);
-            SetWritable(present);
-            throw;
-        }
         finally
         {
+            Interlocked.Decrement(ref handOvers);
+            if (!HandsOver && primary is { } latest)
+                SetWritable(latest);
             uses.Exit();
         }
     }
@@ -358,6 +358,18 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
                 return;
             Volatile.Write(ref knownCommit, lsn);
             database.ReleaseCommitsUpTo(lsn);
+        }
+    }
+
+    /// <summary>After <c>picodata recover</c>, a new term can lack committed rows, and gives their LSNs to others.</summary>
+    private void ForgetCommitsBeyondLog()
+    {
+        lock (applying)
+        {
+            if (knownCommit <= database.LogLsn)
+                return;
+            Volatile.Write(ref knownCommit, database.LogLsn);
+            database.SetCommitGate(knownCommit);
         }
     }
 

@@ -94,6 +94,39 @@ public sealed class AsyncModeTests
     }
 
     [Fact]
+    public async Task A_failed_hand_over_does_not_reopen_the_log_while_another_waits()
+    {
+        await using TestReplicaset set = await StartAsync();
+        await LeaveBehindAsync(set);
+        TestMember a = set["a"];
+        using CancellationTokenSource first = new(), second = new();
+        Task earlier = a.Node!.HandOverAsync(first.Token), later = a.Node.HandOverAsync(second.Token);
+
+        await first.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => earlier);
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => a.Put(1000, 1)).SqlState);
+
+        await second.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => later);
+        await a.PutAcknowledgedAsync(1000, 1);
+    }
+
+    [Fact]
+    public async Task No_member_is_registered_during_a_hand_over()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(
+            2, options: name => TestReplicaset.Default(name) with { ReplicationTimeout = TimeSpan.FromMinutes(5) }, stranger: "b");
+        TestMember a = set["a"], b = set["b"];
+        Reign reign = set.Authority.Current;
+        await a.Node!.ApplyReignAsync(
+            reign with { Epoch = reign.Epoch + 1, Members = [.. reign.Members, new ReplicaMember(b.Name, b.Uuid, b.Address)] }, CancellationToken.None);
+        ReplicaPosition handed = await a.Node.HandOverAsync(CancellationToken.None);
+
+        Assert.Contains("cannot be registered", (await Assert.ThrowsAsync<PeerException>(() => b.CopyAsync())).Message, StringComparison.Ordinal);
+        Assert.Equal(handed.Lsn, a.Database.LogLsn);
+    }
+
+    [Fact]
     public async Task A_replica_gets_in_sync_while_others_write()
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2, options: name => TestReplicaset.Default(name) with { IsAsync = true });

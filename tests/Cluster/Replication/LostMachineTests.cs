@@ -46,7 +46,7 @@ public sealed class LostMachineTests
         var time = new ManualTime();
         var opening = new Opening(TestReplicaset.Replicaset, TestReplicaset.Cluster, "b", Guid.NewGuid(), 0, 0, default, WantsCopy: true, MayPack: false);
         using var reign = new PrimaryReign(set.Authority.Current, static _ => { }, TestReplicaset.Default("a"), time, a.Database.LogLsn, a.Database.LogLsn);
-        Task sending = CopySender.RunAsync(a.Database, reign, opening, new DeadStream(), time, Never);
+        Task sending = CopySender.RunAsync(a.Database, reign, () => false, opening, new DeadStream(), time, Never);
         await Poll.UntilAsync(() => time.Timers >= 1);
         Assert.False(sending.IsCompleted);
         time.Advance(ReplicationWire.CopySilence);
@@ -63,7 +63,7 @@ public sealed class LostMachineTests
         long told = (await a.Node!.FenceAsync(2, Never)).Lsn;
         reign.Freeze();
         var opening = new Opening(TestReplicaset.Replicaset, TestReplicaset.Cluster, "b", Guid.NewGuid(), 0, 0, default, WantsCopy: true, MayPack: false);
-        await Assert.ThrowsAsync<PeerException>(() => CopySender.RunAsync(a.Database, reign, opening, new DeadStream(), TimeProvider.System, Never));
+        await Assert.ThrowsAsync<PeerException>(() => CopySender.RunAsync(a.Database, reign, () => false, opening, new DeadStream(), TimeProvider.System, Never));
         Assert.Equal(told, a.Database.LogLsn);
     }
 

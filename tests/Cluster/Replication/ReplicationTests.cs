@@ -391,7 +391,7 @@ public sealed class ReplicationTests
         c.Outgoing.IsStalled = true;
         set.Authority.IsReachable = false;
         a.Put(100, 100);
-        await Poll.UntilAsync(() => b.Database.LogLsn == a.Database.LogLsn, "the row reaches b");
+        await Poll.UntilAsync(() => b.Rows().ContainsKey(100), "the row reaches b");
         Task reader = b.Database.WaitDurableAsync(b.Database.AppliedLsn, CancellationToken.None).AsTask();
         Assert.False(reader.IsCompleted);
 
@@ -541,6 +541,23 @@ public sealed class ReplicationTests
         await b.Node!.ApplyReignAsync(set.Authority.Current, CancellationToken.None);
         Assert.Equal(ReplicationRole.Fenced, b.Node.Role);
         Assert.Throws<DbException>(() => b.Put(2, 2));
+    }
+
+    [Fact]
+    public async Task A_replica_can_lead_after_a_recovery_that_gave_up_rows_that_it_had_heard_of()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(3);
+        await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(), CancellationToken.None);
+        set["c"].Node!.TakeCommit(1, set["a"].Database.LogLsn + 1000);
+        await set["a"].CloseAsync();
+        await set.PromoteAsync("b", "b");
+        await set.WaitInSyncAsync(2);
+
+        await set.PromoteAsync("c", "b", "c");
+
+        Assert.Equal(ReplicationRole.Primary, set["c"].Node!.Role);
+        await set["c"].PutAcknowledgedAsync(1, 1);
+        Assert.Equal(set["c"].Rows(), set["b"].Rows());
     }
 
     [Fact]

@@ -167,4 +167,27 @@ public sealed class TroubleTests
 
         public void Go(TimeSpan span) => now += span.Ticks;
     }
+
+    [Fact]
+    public void An_async_replica_enters_the_set_only_with_the_rows_that_others_rely_on()
+    {
+        ReplicationOptions options = TestReplicaset.Default("a") with { ReplicationTimeout = Limit, IsAsync = true };
+        ReplicaMember[] members = [new("a", new Guid(1, 0, 0, new byte[8]), "a:1"), new("b", new Guid(2, 0, 0, new byte[8]), "b:1")];
+        using var reign = new PrimaryReign(new Reign(1, 1, "a", ["a"], [.. members]), static _ => { }, options, new Steps(), 100, 100);
+        var stream = new Feed("b");
+        Assert.True(reign.Attach(stream, members[1].Uuid, 10));
+        Assert.Null(reign.NextChange());
+        reign.TakeWritten(100, 150, [0]);
+        reign.TakeSynced(150);
+        Assert.True(reign.WaitReliedOnAsync(150, CancellationToken.None).IsCompletedSuccessfully);
+
+        reign.TakeAcknowledged(stream, 100);
+        Assert.Null(reign.NextChange());
+
+        reign.TakeWritten(150, 200, [0]);
+        reign.TakeSynced(200);
+        reign.TakeAcknowledged(stream, 150);
+        Assert.True(reign.NextChange() is { Member: "b", Adds: true });
+        Assert.False(reign.WaitReliedOnAsync(200, CancellationToken.None).IsCompleted);
+    }
 }
