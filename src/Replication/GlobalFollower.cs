@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage;
@@ -22,15 +23,23 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
 
     private readonly Signal toAsk = new();
     private readonly Questions questions = new(time);
-    private long lsn;
+    private volatile StrongBox<GlobalPosition> reached = new();
     private volatile bool wantsImage;
     private TimeSpan pause;
 
     /// <summary>LSN of the home's log up to which the global rows are here; 0 when that is not known.</summary>
-    public long HomeLsn => Volatile.Read(ref lsn);
+    public long HomeLsn => reached.Value.Lsn;
 
     /// <summary>Completes when everything global that was acknowledged before the call is here. 08006 when nobody can tell in time.</summary>
     public ValueTask WaitCurrentAsync(CancellationToken cancel) => questions.WaitAsync(cancel);
+
+    /// <summary>Completes when the global rows are here as the home had them at a position, which need not be committed yet.</summary>
+    /// <remarks>An LSN of an earlier term proves nothing. A failover may have lost those rows, and given their LSNs to others.</remarks>
+    public async ValueTask WaitForAsync(GlobalPosition position, CancellationToken cancel)
+    {
+        while (reached.Value is var here && (here.Term < position.Term || here.Lsn < position.Lsn))
+            await WaitCurrentAsync(cancel).ConfigureAwait(false);
+    }
 
     /// <summary>Follows a primary of the home until the stream ends. Nobody else writes global rows meanwhile.</summary>
     internal async Task RunAsync(Database database, string address, CancellationToken cancel)
@@ -38,7 +47,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
         await (pause > TimeSpan.Zero ? time.WaitAsync(pause, cancel) : default).ConfigureAwait(false);
         GlobalCopy copy = database.ContinueGlobalCopy();
         GlobalPosition position = wantsImage ? default : copy.Position ?? default;
-        Volatile.Write(ref lsn, position.Lsn);
+        reached = new(position);
         questions.Wake = toAsk.Set;
         using var silence = new SilenceLimit(ReplicationWire.Silence, time, cancel);
         Stream stream = await network.OpenAsync(address, Service, new GlobalOpening(cluster, name, position).Encode(), silence.Token).ConfigureAwait(false);
@@ -86,24 +95,25 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
                 case FrameKind.Batch when body.Length >= GlobalWire.BatchHead:
                     await copy.WaitForPreparedAsync(time, silence.Token).ConfigureAwait(false);
                     Take(copy, frames.Rows(GlobalWire.BatchHead), Number(body, 0));
-                    Volatile.Write(ref lsn, Number(body, 1));
+                    reached = new(new GlobalPosition(Number(body, 0), Number(body, 1)));
                     break;
                 case FrameKind.Progress when body.Length >= 16:
                     copy.EnsureHeld();
-                    Volatile.Write(ref lsn, Number(body, 1));
+                    reached = new(new GlobalPosition(Number(body, 0), Number(body, 1)));
                     if (Number(body, 1) > copy.Position?.Lsn && time.GetElapsedTime(notedAt) > NotePace)
                     {
-                        copy.Note(new GlobalPosition(Number(body, 0), Number(body, 1)));
+                        copy.Note(reached.Value);
                         notedAt = time.GetTimestamp();
                     }
                     break;
                 case FrameKind.Answer when body.Length >= 24:
                     // what a full disk could take back here is not here yet; who reads it would wait for the same. What it took back already is not applied any more,
                     // and nobody would wait for it: so the order matters
-                    long question = Number(body, 0), upTo = Number(body, 2);
+                    long question = Number(body, 0);
+                    var upTo = new GlobalPosition(Number(body, 1), Number(body, 2));
                     await database.WaitDurableAsync(database.AppliedLsn, silence.Token).ConfigureAwait(false);
                     copy.EnsureHeld();
-                    Volatile.Write(ref lsn, upTo);
+                    reached = new(upTo);
                     questions.Answer(question);
                     break;
                 default:
@@ -131,7 +141,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
 
         (wantsImage, pause) = (false, TimeSpan.Zero);
         log.LogInformation("received the global rows of the home replicaset up to {Position}: {Count}", position, image.Count);
-        Volatile.Write(ref lsn, position.Lsn);
+        reached = new(position);
         changed();
     }
 

@@ -18,7 +18,7 @@ public sealed class BranchService : IAsyncDisposable
     private readonly OwnerReign reign;
     private readonly DirectRows? direct;
     private readonly Guid cluster;
-    private readonly Func<long, CancellationToken, ValueTask> waitDefinitions;
+    private readonly Func<GlobalPosition, CancellationToken, ValueTask> waitDefinitions;
     private readonly ILogger log;
 
     /// <summary>The first stream of the present epoch.</summary>
@@ -30,9 +30,9 @@ public sealed class BranchService : IAsyncDisposable
     private bool isShaken, isDisposed;
 
     /// <param name="cluster">UUID of the cluster.</param>
-    /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
+    /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at a position of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
     /// <param name="peers">How to reach the home and other owners; without it there are no direct statements.</param>
-    public BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, OwnerPeers? peers, TimeProvider time, ILogger log)
+    public BranchService(Database database, Guid cluster, Func<GlobalPosition, CancellationToken, ValueTask> waitDefinitions, OwnerPeers? peers, TimeProvider time, ILogger log)
     {
         (this.cluster, this.waitDefinitions, this.log, reign) = (cluster, waitDefinitions, log, new OwnerReign(database, peers, time, log));
         direct = peers?.FailoverTime > TimeSpan.Zero
@@ -78,7 +78,9 @@ public sealed class BranchService : IAsyncDisposable
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending)
+            long homeTerm = visit.IsOfHome ? asked.Term : 0;
+            ValueTask WaitAsync(long lsn, CancellationToken stop) => waitDefinitions(new GlobalPosition(homeTerm, lsn), stop);
+            var serving = new BranchStream(reign, frames, WaitAsync, term => CheckTerm(asked, term), reign.Time, ending)
             {
                 Fragments = Fragments,
                 Counters = Counters,

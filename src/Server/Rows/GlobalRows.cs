@@ -78,7 +78,7 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
             {
                 try
                 {
-                    await path.Node.FollowGlobalAsync(Follower(), home, cancel);
+                    await FollowWhilePrimaryAsync(path.Node, home, cancel);
                 }
                 catch (Exception ended) when (!cancel.IsCancellationRequested)
                 {
@@ -98,4 +98,18 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
         rows.Data is { } path && member.IsHome
             ? path.Node.ServeGlobalAsync(opening, stream, cancel)
             : throw new PeerException(PeerFailure.Refused, "the instance is not in the home replicaset");
+
+    /// <summary>A primary that is cut off from its cluster does not learn that it was deposed, and would keep the stream alive.</summary>
+    private async Task FollowWhilePrimaryAsync(ReplicationNode node, string home, CancellationToken cancel)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task following = node.FollowGlobalAsync(Follower(), home, ending.Token);
+        for (Task next = here.Changes.Next; !following.IsCompleted && (member.HomePrimaryAddress() ?? home) == home; next = here.Changes.Next)
+        {
+            await Task.WhenAny(next, following);
+        }
+
+        await ending.CancelAsync();
+        await following;
+    }
 }

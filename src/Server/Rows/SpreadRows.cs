@@ -96,7 +96,8 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
     public BranchService ServeBranches(DataPath path) => branches = new BranchService(
-        path.Database, member.Identity.ClusterUuid, WaitDefinitionsAsync, PeersOf(path), here.Time, here.Loggers.CreateLogger("Sharding"))
+        path.Database, member.Identity.ClusterUuid, global.Follower().WaitForAsync, PeersOf(path), here.Time,
+        here.Loggers.CreateLogger("Sharding"))
     {
         Fragments = () => sql.Fragments,
         Counters = here.Files.Metrics.Branches,
@@ -164,15 +165,6 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         return !LostReplicaset.IsExpelled(model, replicaset) ? ReplicasetFate.Member
             : LostReplicaset.IsLost(model, replicaset) ? ReplicasetFate.Lost
             : ReplicasetFate.Settled;
-    }
-
-    /// <summary>Completes when the global rows are here as the home had them at an LSN: a definition that a session there goes by already may still be on its way into the home's in-sync set.</summary>
-    private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)
-    {
-        while (global.Follower().HomeLsn < lsn)
-        {
-            await global.Follower().WaitCurrentAsync(cancel);
-        }
     }
 
     /// <summary>How the primary of a replicaset other than the home writes its part of a backup.</summary>

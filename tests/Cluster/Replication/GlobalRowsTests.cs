@@ -57,6 +57,27 @@ public sealed class GlobalRowsTests
     }
 
     [Fact]
+    public async Task A_position_of_an_earlier_term_does_not_stand_for_one_of_a_later_term()
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        Tables.Prepare(home["a"].Database);
+        await following.WaitCurrentAsync();
+        Task later = Task.CompletedTask;
+
+        await following.PauseAsync(async () =>
+        {
+            long lsn = following.Follower.HomeLsn;
+            Assert.True(following.Follower.WaitForAsync(new GlobalPosition(1, lsn), CancellationToken.None).AsTask().IsCompletedSuccessfully);
+            await home.PromoteAsync("a", "a");
+            later = following.Follower.WaitForAsync(new GlobalPosition(2, lsn), CancellationToken.None).AsTask();
+            Assert.False(later.IsCompleted);
+        });
+
+        await later;
+    }
+
+    [Fact]
     public async Task An_image_that_does_not_fit_is_reported_and_asked_for_ever_more_rarely()
     {
         await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);

@@ -17,7 +17,7 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     {
         (this.set, Member) = (set, set[name]);
         peers ??= home?.From(set.Network, Member.Address, cancel => home.Definitions.CatchUpAsync(Member.Database, cancel));
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions.BringAsync(Member.Database, version, cancel) ?? default, peers, Surroundings.Time, NullLogger.Instance)
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions.BringAsync(Member.Database, version.Lsn, cancel) ?? default, peers, Surroundings.Time, NullLogger.Instance)
         {
             Parts = home?.Parts(Member.Database) ?? new PartOptions(),
         };

@@ -173,8 +173,9 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         await home!.Definitions.CatchUpAsync(Database, cancel);
     }
 
-    private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)
+    private async ValueTask WaitDefinitionsAsync(GlobalPosition position, CancellationToken cancel)
     {
+        long lsn = position.Lsn;
         lock (Waited)
             Waited.Add(lsn);
         await BeforeDefinitions();

@@ -20,7 +20,7 @@ internal sealed class ModelledOwner : IPeerService, IAsyncDisposable
         OwnerPeers peers = PeersOf(name, network, cancel => definitions.CatchUpAsync(database, cancel));
         this.database = database;
         service = new BranchService(
-            database, TestOwner.Cluster, (version, cancel) => definitions.BringAsync(database, version, cancel), peers, Surroundings.Time,
+            database, TestOwner.Cluster, (at, cancel) => definitions.BringAsync(database, at.Lsn, cancel), peers, Surroundings.Time,
             NullLogger.Instance);
         Direct = new OwnerSessions(database, () => service.Direct, home: null);
     }
