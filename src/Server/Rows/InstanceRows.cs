@@ -204,6 +204,11 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             return;
         }
 
+        if (reign.Primary == member.Self.Name && path.Node.PrimaryTerm == 0)
+        {
+            await sql.WaitForPrimaryToEndAsync(cancel);
+        }
+
         try
         {
             await path.Node.ApplyReignAsync(reign, cancel);

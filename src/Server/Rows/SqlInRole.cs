@@ -16,6 +16,7 @@ internal sealed record EngineInRole(SqlEngine Sql, IAsyncDisposable? Beside = nu
 /// 2. A promotion waits for no client: sessions that only read are told to end, and go while the new engine begins.
 /// 3. Following and closing come one after the other, and the role is read in between: no engine begins on data that are being given up. Who closes waits for no engine that is
 ///    still being opened.
+/// 4. A deposed primary leads again only when its old engine has ended. That engine's memory lacks what the other primary has done.
 /// </summary>
 /// <param name="open">Opens an engine on the present database; true: one that only reads.</param>
 internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, CancellationToken, Task<EngineInRole>> open, ILogger log)
@@ -26,6 +27,9 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     private volatile EngineInRole? engine;
     private volatile bool onlyReads;
     private Task leaving = Task.CompletedTask;
+
+    /// <summary>Not null from the opening of a primary's engine until its end.</summary>
+    private volatile TaskCompletionSource? primary;
 
     /// <summary>Doors whose sessions end with the engine; added when they are made.</summary>
     public List<PgConnectionService> Doors { get; } = [];
@@ -101,6 +105,18 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
         }
     }
 
+    /// <summary>Rule 4. The role must not be primary during this wait.</summary>
+    public Task WaitForPrimaryToEndAsync(CancellationToken cancel)
+    {
+        if (primary is not { } ended)
+        {
+            return Task.CompletedTask;
+        }
+
+        GiveUpOpening();
+        return ended.Task.WaitAsync(cancel);
+    }
+
     /// <summary>Runs brief work on the engine, which does not close meanwhile. Does nothing while there is none.</summary>
     public async Task UseAsync(Action<SqlEngine> work, CancellationToken cancel)
     {
@@ -146,6 +162,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         opening = limit;
+        primary = onlyReads ? null : new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             if (Volatile.Read(ref closers) == 0)
@@ -167,6 +184,10 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
         finally
         {
             opening = null;
+            if (engine is null)
+            {
+                NotePrimaryEnded();
+            }
         }
     }
 
@@ -189,6 +210,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             return;
         }
 
+        bool isPrimary = !onlyReads;
         sessions.Stop();
         engine = null;
         await Task.WhenAll(Doors.Select(door => door.EndSessionsAsync(reason)));
@@ -197,5 +219,12 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
         {
             await beside.DisposeAsync();
         }
+
+        if (isPrimary)
+        {
+            NotePrimaryEnded();
+        }
     }
+
+    private void NotePrimaryEnded() => Interlocked.Exchange(ref primary, null)?.SetResult();
 }

@@ -1,11 +1,12 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Replication;
 using Picodata.Server;
+using Picodata.Unit.Golden;
 using Xunit;
 
 namespace Picodata.Unit.Server;
 
-/// <summary>Rule 3 of <see cref="SqlInRole"/>.</summary>
+/// <summary>Rules 3 and 4 of <see cref="SqlInRole"/>.</summary>
 public sealed class SqlInRoleTests
 {
     [Fact]
@@ -31,5 +32,48 @@ public sealed class SqlInRoleTests
         await Task.WhenAll(following, closing, next).WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(1, opened);
         Assert.False(sql.IsOpen || sql.IsStandby);
+    }
+
+    [Fact]
+    public async Task A_deposed_primary_waits_until_its_engine_has_ended()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        var beside = new SlowToEnd();
+        var sql = new SqlInRole(new SwitchedEngine(), (_, _) => Task.FromResult(new EngineInRole(bench.Engine, beside)), NullLogger.Instance);
+        Assert.True(sql.WaitForPrimaryToEndAsync(CancellationToken.None).IsCompletedSuccessfully);
+        await sql.FollowAsync(() => ReplicationRole.Primary, CancellationToken.None);
+
+        Task waiting = sql.WaitForPrimaryToEndAsync(CancellationToken.None);
+        Task ending = sql.FollowAsync(() => ReplicationRole.Fenced, CancellationToken.None);
+        await beside.Began.Task;
+        Assert.False(waiting.IsCompleted);
+
+        beside.MayEnd.SetResult();
+        await Task.WhenAll(waiting, ending).WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
+    public async Task A_deposed_primary_does_not_wait_for_an_engine_that_cannot_open()
+    {
+        var sql = new SqlInRole(
+            new SwitchedEngine(), (_, cancel) => new TaskCompletionSource<EngineInRole>().Task.WaitAsync(cancel), NullLogger.Instance);
+        Task opening = sql.FollowAsync(() => ReplicationRole.Primary, CancellationToken.None);
+
+        await Task.WhenAll(sql.WaitForPrimaryToEndAsync(CancellationToken.None), opening).WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.False(sql.IsOpen);
+    }
+
+    private sealed class SlowToEnd : IAsyncDisposable
+    {
+        public TaskCompletionSource Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayEnd { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async ValueTask DisposeAsync()
+        {
+            Began.SetResult();
+            await MayEnd.Task;
+        }
     }
 }
