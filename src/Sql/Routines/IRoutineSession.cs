@@ -41,6 +41,9 @@ internal interface IRoutineSession
 
     bool HasCursor(string name);
 
+    /// <summary>A pinned cursor outlasts its transaction. Does nothing if there is no such cursor.</summary>
+    void PinCursor(string name, bool isPinned);
+
     /// <summary>Opens a cursor of the session.</summary>
     /// <param name="declare">A <see cref="DeclareCursorStatement"/>, whose own name does not count.</param>
     void OpenCursor(string name, PlannedStatement declare, Datum[] parameters);

@@ -100,11 +100,22 @@ internal sealed partial class PlInterpreter
     {
         Open(loop.Open);
         Begin(body.Variables[loop.Slot]);
-        while (RunOnCursor(loop.Open.Slot, name => new FetchStatement(name, FetchDirection.Next, 1, IsMove: false)) is { Rows: [var row] } fetched)
+        string cursor = CursorName(loop.Open.Slot);
+        Session.PinCursor(cursor, isPinned: true);
+        try
         {
-            Assign([new PlTarget(loop.Slot, [])], row, VariableType.Of(fetched.Columns!));
-            yield return true;
+            while (RunOnCursor(loop.Open.Slot, Next) is { Rows: [var row] } fetched)
+            {
+                Assign([new PlTarget(loop.Slot, [])], row, VariableType.Of(fetched.Columns!));
+                yield return true;
+            }
         }
+        finally
+        {
+            Session.PinCursor(cursor, isPinned: false);
+        }
+
+        static Statement Next(string name) => new FetchStatement(name, FetchDirection.Next, 1, IsMove: false);
     }
 
     private IEnumerable<bool> Rounds(PlElements loop)

@@ -32,6 +32,8 @@ internal sealed class RoutineHost(
 
     public bool HasCursor(string name) => portals.Contains(name);
 
+    public void PinCursor(string name, bool isPinned) => portals.TryFind(name)?.IsPinned = isPinned;
+
     public bool Admit(StoredFunction function, bool asksRight)
     {
         if (asksRight)

@@ -62,6 +62,9 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
 
     public bool IsHold { get; init; }
 
+    /// <summary>A FOR loop reads it, so the COMMIT and ROLLBACK of the loop's body leave it open.</summary>
+    public bool IsPinned { get; set; }
+
     public bool IsBinary { get; init; }
 
     public bool? IsScroll { get; init; }

@@ -127,7 +127,7 @@ internal sealed class Portals(
 
         foreach (Portal portal in byName.Values)
         {
-            if (holdToo || !portal.IsHold || portal.Kept is null)
+            if (holdToo || !(portal.IsHold || portal.IsPinned) || portal.Kept is null)
             {
                 Close(portal.Name);
             }
@@ -141,7 +141,7 @@ internal sealed class Portals(
     {
         foreach (Portal portal in byName.Values)
         {
-            if (portal.Stamp >= stamp || (frame.Call is null && portal is { State: PortalState.Running, Kept: null }))
+            if ((portal.Stamp >= stamp && !portal.IsPinned) || (frame.Call is null && portal is { State: PortalState.Running, Kept: null }))
             {
                 Close(portal.Name);
             }

@@ -115,4 +115,27 @@ public sealed class RoutineTests
     }
 
     private static async Task<string> RowAsync(Sessions s, string query) => await s.A.LinesAsync($"select row(a, b)::text from ({query}) q(a, b)");
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_loop_over_a_cursor_outlasts_the_transactions_of_its_body(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync("""
+            create procedure copy_even(last int) language plpgsql as $$
+            declare c cursor for select i from generate_series(101, 106) i;
+            begin
+              for r in c loop
+                insert into t values (r.i + 1000 * last, 1 / (last - r.i));
+                if r.i % 2 = 0 then commit; else rollback; end if;
+              end loop;
+            end $$
+            """);
+
+        await s.A.RunAsync("call copy_even(1)");
+        await Assert.ThrowsAsync<DbException>(() => s.A.RunAsync("call copy_even(105)"));
+
+        Assert.Equal("(5,0)", await RowAsync(s, "select count(*), (select count(*) from pg_cursors) from t where k > 1000"));
+    }
 }
