@@ -48,6 +48,8 @@ public sealed partial class Transaction
     /// <param name="keepsLocks">The locks stay.</param>
     public void RollbackTo(TransactionMark mark, bool keepsLocks)
     {
+        // An error that was caught may tell of the rows that these writes have replaced.
+        NoteReadOfOwn();
         RollbackTo(mark.Writes);
         ForgetDeletions(mark.Deletions);
         if (IsSuspended)

@@ -73,9 +73,11 @@ public sealed class RentedRoundTests : IAsyncLifetime
     [Theory]
     [InlineData("insert into t values (2, 0)")]
     [InlineData("do $$ begin insert into t values (2, 0); exception when unique_violation then null; end $$")]
-    public async Task A_duplicate_is_not_reported_or_ignored_before_its_row_is_durable(string sql)
+    [InlineData("do $$ begin update t set n = 1 / (n - 7) where id = 1; exception when division_by_zero then null; end $$",
+        "update t set n = 7 where id = 1")]
+    public async Task An_error_is_not_reported_or_caught_before_its_cause_is_durable(string sql, string cause = "insert into t values (2, 0)")
     {
-        // Nothing of the set-up is left to be written after this, so the fault hits the first insert below.
+        // Nothing of the set-up is left to be written after this, so the fault hits the cause below.
         Assert.NotNull((await RunAsync("insert into t values (3, 0)", new OpenTicket())).Answer);
         var writing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var fails = new ManualResetEventSlim();
@@ -89,7 +91,7 @@ public sealed class RentedRoundTests : IAsyncLifetime
             fails.Wait();
             return DiskFault.Full;
         };
-        Task first = Task.Run(() => RunAsync("insert into t values (2, 0)", new OpenTicket()));
+        Task first = Task.Run(() => RunAsync(cause, new OpenTicket()));
         await writing.Task;
 
         Task<DirectReply> second = RunAsync(sql, new OpenTicket());
