@@ -160,7 +160,7 @@ public sealed class BoundQuery : BoundStatement
     public IReadOnlyList<BoundTargetSort> OrderBy { get; init; } = [];
 
     /// <summary>int8; NULL means no limit.</summary>
-    public BoundExpression? Limit { get; init; }
+    public BoundExpression? Limit { get; set; }
 
     /// <summary>int8; NULL means 0.</summary>
     public BoundExpression? Offset { get; init; }

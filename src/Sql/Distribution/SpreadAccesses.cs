@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// What a plan does with tables that may be spread, so that a statement that reads by the distribution key asks one place only. Made with the plan, when all of its tables are known; immutable.
 ///
-/// The nodes of the plan must account for every access that the binder saw. What they do not (subplans, common tables) makes the table one that is read everywhere.
+/// The nodes of the plan must account for every access that the binder saw. What they do not (common tables) makes the table one that is read everywhere.
 /// </summary>
 internal sealed class SpreadAccesses
 {
@@ -18,7 +18,10 @@ internal sealed class SpreadAccesses
 
     /// <param name="IsPruned">The planner has found that the statement needs no row of this partition.</param>
     /// <param name="Key">For each column of the distribution key the values that it may have, as constants and parameters; null for any.</param>
-    private sealed record Use(TableDef Table, bool NeedsView, IReadOnlyList<BoundExpression>[]? Key, bool IsPruned = false);
+    private sealed record Use(TableDef Table, bool NeedsView, IReadOnlyList<BoundExpression>[]? Key, bool IsPruned = false)
+    {
+        public bool IsInSubquery { get; init; }
+    }
 
     /// <summary>Those of one table follow each other.</summary>
     private readonly Use[] uses;
@@ -69,7 +72,10 @@ internal sealed class SpreadAccesses
         var uses = new List<Use>();
         foreach (IGrouping<uint, TableDef> same in tables.GroupBy(table => table.SpaceId))
         {
-            uses.AddRange(bySpace[same.Key].Count() == same.Count() ? bySpace[same.Key].Where(use => !use.IsPruned) : [new Use(same.First(), true, null)]);
+            // The planner may make several nodes of one subquery, so their number proves nothing if the table is named again.
+            Use[] own = [.. bySpace[same.Key]];
+            bool isComplete = own.Length == same.Count() && (own.Length == 1 || !Array.Exists(own, use => use.IsInSubquery));
+            uses.AddRange(isComplete ? own.Where(use => !use.IsPruned) : [new Use(same.First(), true, null)]);
         }
 
         // An UPDATE may move a row into a partition that it does not read.
@@ -199,7 +205,6 @@ internal sealed class SpreadAccesses
             Collect(child, uses);
         }
 
-        // A subquery counts as a read of all buckets. It has to be counted: the planner may make several nodes of another access.
         int first = uses.Count;
         foreach (SubPlanExpression subquery in NodeExpressions.SubqueriesOf(node))
         {
@@ -208,7 +213,7 @@ internal sealed class SpreadAccesses
 
         for (int i = first; i < uses.Count; i++)
         {
-            uses[i] = new Use(uses[i].Table, true, null);
+            uses[i] = uses[i] with { NeedsView = true, IsInSubquery = true };
         }
     }
 

@@ -163,6 +163,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         DbException failure;
         try
         {
+            planned.Variables?.MostRows = mostRows is 0 or long.MaxValue ? null : mostRows;
             CheckVolatility(planned);
             return Session.Run(planned, parameters, mostRows);
         }

@@ -90,6 +90,9 @@ internal sealed record VariableBindings(VisibleName? Names, VariableType?[] Type
     /// <summary>The statement is a text of the catalog, which means the same along every path.</summary>
     public bool IsKeptText { get; init; }
 
+    /// <summary>The most rows that the routine takes of the query, as of SELECT INTO. Null for all.</summary>
+    public long? MostRows { get; set; }
+
     public SqlType?[] ParameterTypes => [.. Types.Take(ParameterCount).Select(type => type!.Type)];
 
     /// <summary>True when the plans are good for variables of these types.</summary>

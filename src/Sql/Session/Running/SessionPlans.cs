@@ -257,13 +257,19 @@ internal sealed class SessionPlans(
     /// <param name="isWide">The plan may read at other replicasets.</param>
     private StatisticsCache StatisticsOf(bool isWide) => isWide ? engine.Statistics.Whole : engine.Statistics;
 
-    private (Planner Planner, PlanNode Root, PlannedSizes Sizes) Plan(BoundStatement bound, bool isWide)
+    private (Planner Planner, PlanNode Root, PlannedSizes Sizes) Plan(BoundStatement bound, bool isWide, long? mostRows = null)
     {
         StatisticsCache statistics = StatisticsOf(isWide);
 
         // An owner's count may arrive while the planner works. Noted afterwards, it would keep a plan that was made for a guess.
         var sizes = new PlannedSizes(statistics, TablesOf(bound));
         bool hasSpread = isWide && TablesOf(bound).Any(table => table.Holders.Append(table).Any(spread.IsSpread));
+        if (hasSpread && mostRows is { } most && bound is BoundQuery { Limit: null, LockedTables.Count: 0, HasWritingCtes: false } query)
+        {
+            // Each place would otherwise compute a page of rows, and could fail at one that is never read.
+            query.Limit = new BoundConstant(Datum.Int(most), SqlType.Int8);
+        }
+
         var planner = new Planner(statistics.RowsOf, hasSpread ? spread : null)
         {
             Statistics = statistics.Of,
@@ -296,11 +302,11 @@ internal sealed class SessionPlans(
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         HomeObstacle? obstacle = null;
-        (Planner planner, PlanNode whole, PlannedSizes sizes) = Plan(bound, isWide);
+        (Planner planner, PlanNode whole, PlannedSizes sizes) = Plan(bound, isWide, variables?.MostRows);
         KeyedPlan? keyed = findsKeys ? KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle) : null;
         if (transaction.IsDirect && keyed is { IsWide: true })
         {
-            (planner, whole, sizes) = Plan(bound, isWide = true);
+            (planner, whole, sizes) = Plan(bound, isWide = true, variables?.MostRows);
             keyed = KeyedPlan.Of(bound, whole, callsRoutines, catalog.Catalog, out obstacle);
         }
 

@@ -38,6 +38,36 @@ public sealed class ComputedKeyTests
         Assert.InRange(reads, 10, 30);
     }
 
+    [Theory]
+    [InlineData("select exists (select from t where k = {0})")]
+    [InlineData("select (select max(a) from t where k = {0}), {0} in (select id from p where id = {0})", 2)]
+    [InlineData("do $$ declare key int := {0}; begin assert exists (select from t where k = key); end $$")]
+    public async Task A_subquery_with_a_key_opens_a_view_at_one_place(string sql, int tables = 1)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+        (int calls, int plain) = (0, 0);
+
+        for (int key = 1; key <= 30; key++)
+        {
+            calls += await twins.CountCallsAsync(sql.Replace("{0}", $"{key}", StringComparison.Ordinal));
+            plain += await twins.CountCallsAsync($"select a from t where k = {key} limit 1");
+        }
+
+        Assert.InRange(calls, 1, plain * tables);
+    }
+
+    [Theory]
+    [InlineData("do $$ declare x int; begin select 100 / (1100 / a) into x from t where a > 0; assert x = 0; end $$", "")]
+    [InlineData("do $$ declare x int; begin execute 'select id from t order by id desc offset 2' into x; assert x = 1198; end $$", "")]
+    [InlineData("do $$ declare x int; begin select id into strict x from t where a > 0; end $$", "P0003")]
+    [InlineData("create function f() returns int language sql as 'select 100 / (1100 / a) from t where a > 0'; select f()", "(0)")]
+    public async Task A_routine_computes_only_the_rows_that_it_takes(string sql, string expected)
+    {
+        await using SpreadTwins twins = await OpenAsync();
+
+        Assert.Equal(expected, (await twins.RunAsync(sql)).Split(' ', ':')[0]);
+    }
+
     /// <summary>Each of these has a key, which does not hold for all its rows.</summary>
     [Theory]
     [InlineData($"select count(*), count(t.id) from p left join t on t.k = p.id and t.k = {Five}")]
