@@ -57,6 +57,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
 
     public bool HasTableClaims => rows.Lease.Now.Standing.Keys.Any(claim => claim.Kind is ClaimKind.Writes or ClaimKind.Whole);
 
+    public bool HasWrittenAtHome => Coordinated?.HasWrittenAtHome == true;
+
     private OwnerReign Reign => rows.Reign;
 
     /// <summary>The part of <see cref="Holds"/> that another thread may ask.</summary>
@@ -96,7 +98,8 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         bool keepsTooMuch = Reign.Buckets.Now.Last.Number - atStart.Last.Number > MostPrepared;
         atStart = keepsTooMuch ? PreparedBuckets.Look.Forgotten : atStart;
         return (!isSealed && (keepsTooMuch || MeetsClaim(local))) || !MayHold ? HomeReason.Unavailable
-            : local?.WriteCount > MostWrites || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
+            : local?.WriteCount > MostWrites || Coordinated?.MostWritesElsewhere > MostWrites
+                || (Snapshot is not null && age > rows.Others.SnapshotLife / 2) ? HomeReason.TooLong
             : null;
     }
 

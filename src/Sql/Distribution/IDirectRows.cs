@@ -108,6 +108,9 @@ public interface IDirectTicket
     /// <param name="local">Null before it has used rows.</param>
     HomeReason? ObstacleAfter(TimeSpan age, Transaction? local) => null;
 
+    /// <summary>True when another primary has written rows of the home, and so cannot commit alone. Any thread may ask.</summary>
+    bool HasWrittenAtHome => false;
+
     /// <summary>
     /// Makes this replicaset the statement's coordinator, once. The ticket or the block ends the result, unless it is rolled back.
     /// Null at a replica.

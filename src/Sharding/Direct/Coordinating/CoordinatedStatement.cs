@@ -36,6 +36,12 @@ internal sealed class CoordinatedStatement
     /// <inheritdoc cref="JoinedParts.Kept"/>
     public BlockPart[] Kept => parts.Kept;
 
+    /// <summary>Any thread may ask, as for <see cref="MostWritesElsewhere"/>.</summary>
+    public bool HasWrittenAtHome => parts.Places.Any(place => place.Writes > 0 && others.IsHome(place.Owner.Name));
+
+    /// <summary>The number of writes at the other owner that has most.</summary>
+    public int MostWritesElsewhere => parts.Places.Select(place => place.Writes).DefaultIfEmpty().Max();
+
     /// <summary>Keeps a statement of a block. After false, call <see cref="TakeBackAsync"/>.</summary>
     public async ValueTask<bool> TryKeepAsync(DirectBlock block)
     {

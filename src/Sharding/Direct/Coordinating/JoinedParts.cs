@@ -14,9 +14,12 @@ namespace Picodata.Sharding;
 /// <param name="known">The block's parts as its client knows them.</param>
 internal sealed class JoinedParts(Guid block, BlockPart[] known, Predicate<string> isHome)
 {
-    private readonly List<(Place Place, int Statements)> joined = [];
+    private volatile (Place Place, int Statements)[] joined = [];
 
     public Guid Block => block;
+
+    /// <summary>Any thread may ask.</summary>
+    public IEnumerable<Place> Places => joined.Select(one => one.Place);
 
     /// <summary>The parts in which the statement has written or locked rows, after <see cref="TryKeepAsync"/>.</summary>
     public BlockPart[] Kept { get; private set; } = [];
@@ -27,7 +30,7 @@ internal sealed class JoinedParts(Guid block, BlockPart[] known, Predicate<strin
         int statements = known.FirstOrDefault(part => part.Owner == place.Owner.Name).Statements;
         place.Send(branch => branch.JoinAsync(block, statements));
         place.HasView = statements > 0; // READ COMMITTED opens one for each statement anyway
-        joined.Add((place, statements));
+        joined = [.. joined, (place, statements)];
         return place;
     }
 
@@ -69,8 +72,8 @@ internal sealed class JoinedParts(Guid block, BlockPart[] known, Predicate<strin
     /// <summary>Ends the branches. The parts stay as they are.</summary>
     public void Leave()
     {
-        joined.ForEach(one => _ = one.Place.RollbackAsync());
-        joined.Clear();
+        Array.ForEach(joined, one => _ = one.Place.RollbackAsync());
+        joined = [];
     }
 
     private static Task<bool> TakeBackAt(Place place) => place.AskAsync(branch => branch.TakeBackAsync());

@@ -157,7 +157,9 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
         };
 
     /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>
-    public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable : means.Ticket?.ObstacleAfter(age, storage);
+    public HomeReason? ObstacleAfter(TimeSpan age) => TakeStop() ? HomeReason.Unavailable
+        : Block is null && means.Ticket is { HasWrittenAtHome: true } ? HomeReason.HomeBucket
+        : means.Ticket?.ObstacleAfter(age, storage);
 
     /// <summary>True when the round has to end early. One that streams cannot be taken back on request. Any thread may ask.</summary>
     public bool TakeStop() => means.Lost.IsCancellationRequested || engine.Direct.Stops.StopsAll

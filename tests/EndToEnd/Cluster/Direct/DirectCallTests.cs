@@ -34,6 +34,29 @@ public sealed class DirectCallTests(DirectCluster cluster)
         Assert.Equal((long)runs, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 
+    /// <summary>A run that reached its end at the owner would draw a value of its own.</summary>
+    [Fact]
+    public async Task A_long_routine_that_writes_at_the_home_is_not_run_to_its_end_twice()
+    {
+        string t = await RoutinesAsync();
+        await cluster.AtHomeAsync($"CREATE SEQUENCE runs_{t}");
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await cluster.Processes.UntilAsync("calls are direct", async () =>
+        {
+            await RunAsync(client, Text("CALL add_{t}({key}, NULL)", t));
+            return await cluster.AtHomeAsync(WasDirect(client)) is true;
+        });
+
+        await RunAsync(client, $"""
+            DO LANGUAGE plpgsql $$ BEGIN
+                UPDATE {t} SET n = 0 WHERE id = {Key}; UPDATE {t} SET n = 0 WHERE id = {cluster.HomeKey};
+                PERFORM pg_sleep(2); PERFORM nextval('runs_{t}');
+            END $$
+            """);
+
+        Assert.Equal(2L, await cluster.AtHomeAsync($"SELECT nextval('runs_{t}')"));
+    }
+
     [Fact]
     public async Task A_prepared_call_gives_its_output_wherever_its_row_is()
     {
