@@ -133,6 +133,7 @@ public sealed class ProbeService(
                 await using (ISqlTransaction transaction = database.BeginTransaction())
                 {
                     await transaction.RunAsync([.. query["text"].Select(text => new SqlCommand(text!, []))]);
+                    ProbePlugin.Hold("commit");
                     await (query.ContainsKey("commit") ? transaction.CommitAsync() : Task.CompletedTask);
                 }
 

@@ -28,7 +28,18 @@ internal sealed class LocalSession : IDisposable
     public bool IsInTransaction { get; private set; }
 
     /// <summary>False after a failover, for example. The server sends an idle session nothing but its end.</summary>
-    public bool IsUsable => !closed.IsCancellationRequested && !answers.Reader.TryRead(out _);
+    public bool IsUsable
+    {
+        get
+        {
+            if (!closed.IsCancellationRequested && answers.Reader.TryRead(out _))
+            {
+                Dispose();
+            }
+
+            return !closed.IsCancellationRequested;
+        }
+    }
 
     public static async Task<LocalSession> OpenAsync(IPluginInstance instance, string application, CancellationToken cancel)
     {

@@ -35,6 +35,16 @@ public sealed class PluginServiceTests : IDisposable
             await node.ProbeAsync("transaction?commit&text=DELETE FROM t WHERE id = 2&text=INSERT INTO t VALUES (1)"));
         Assert.Equal("done", await node.ProbeAsync("transaction?text=DELETE FROM t"));
         Assert.Equal("done", await node.ProbeAsync("transaction?commit&text=INSERT INTO t VALUES (3)"));
+        Task<string> lost;
+        using (var hold = node.HoldAt("commit"))
+        {
+            lost = node.ProbeAsync("transaction?commit&text=DELETE FROM t");
+            await hold.ReachedAsync();
+            await node.RunAsync("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE state = 'idle in transaction'");
+            await node.WaitAsync("SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'", "0");
+        }
+
+        Assert.Matches("^(08006|40003) ", await lost);
         Assert.Contains("left a transaction open", await node.ProbeAsync("sql?text=BEGIN"));
         Assert.StartsWith("0A000", await node.ProbeAsync("sql?text=COPY t FROM STDIN"));
         Assert.Equal("done", await node.ProbeAsync("forget?text=DELETE FROM t"));
