@@ -210,5 +210,6 @@ internal sealed class Client(IPluginConnection connection, ClientState state, Su
         return Reply.Several([]);
     }
 
-    private async Task<Reply> RunAsync(Call call) => (await server.Store.RunAsync(new Request([call])))![0];
+    private async Task<Reply> RunAsync(Call call) =>
+        (await server.Store.RunAsync(new Request([call]) { Abandoned = connection.Closed }))![0];
 }

@@ -14,7 +14,22 @@ internal sealed class Request(IReadOnlyList<Call> calls)
     /// <summary>Set when the database has failed the whole request. Each call then has this reply.</summary>
     public Reply? Failure { get; set; }
 
+    /// <summary>A request that has not run when this is cancelled is dropped, because its client would not get what it removes.</summary>
+    public CancellationToken Abandoned { get; init; }
+
+    /// <summary>When it first met a lock or an absent replicaset, and the reply for the last of these.</summary>
+    public (long Since, Reply Error)? Stall { get; set; }
+
     public long Bytes => calls.Sum(call => call.Bytes);
+
+    /// <summary>TRUNCATE is quick only in a transaction that has written nothing.</summary>
+    public bool RunsAlone { get; } = calls.Any(call => call.Name == "flushall");
+
+    public void Fail(Reply error)
+    {
+        Failure = error;
+        Done.SetResult([.. calls.Select(_ => error)]);
+    }
 }
 
 /// <summary>
@@ -55,9 +70,14 @@ internal sealed class Batcher(Func<List<Request>, Task> run)
         var batch = new List<Request>();
         lock (waiting)
         {
-            for ((long calls, long bytes) = (0, 0); calls < MostCalls && bytes < MostBytes && waiting.TryDequeue(out Request? next);)
+            for ((long calls, long bytes) = (0, 0); calls < MostCalls && bytes < MostBytes && waiting.TryPeek(out Request? next);)
             {
-                batch.Add(next);
+                if (batch is [var first, ..] && (first.RunsAlone || next.RunsAlone))
+                {
+                    break;
+                }
+
+                batch.Add(waiting.Dequeue());
                 (calls, bytes) = (calls + next.Calls.Count, bytes + next.Bytes);
             }
 

@@ -10,10 +10,11 @@ namespace Picodata.Cache;
 /// 1. A batch is one transaction, and its replies are sent after the commit.
 /// 2. A batch is repeated only when it is known that nothing was committed.
 /// 3. Readers have their own batchers, so they never wait for a writer's sync.
+/// 4. A batch that meets a lasting lock or an absent replicaset is repeated apart, so that requests for other keys go on.
 /// </summary>
 internal sealed class CacheStore
 {
-    private const string OutcomeUnknown = "40003", OutOfMemory = "53200";
+    private const string OutcomeUnknown = "40003", OutOfMemory = "53200", LockTimeout = "55P03";
 
     /// <summary>Longer than a failover.</summary>
     private static readonly TimeSpan RetryLimit = TimeSpan.FromSeconds(15);
@@ -21,13 +22,14 @@ internal sealed class CacheStore
     private readonly IDatabase database;
     private readonly TimeProvider time;
     private readonly ILogger log;
-    private readonly Batcher keyReads, memberReads, writes;
+    private readonly Batcher keyReads, memberReads, writes, stalled;
     private long commands, batches;
 
     public CacheStore(IDatabase database, TimeProvider time, ILogger<CacheStore> log)
     {
         (this.database, this.time, this.log) = (database, time, log);
         (keyReads, memberReads, writes) = (new Batcher(CompleteAsync), new Batcher(CompleteAsync), new Batcher(CompleteAsync));
+        stalled = new Batcher(CompleteAsync);
     }
 
     public long Commands => Interlocked.Read(ref commands);
@@ -78,37 +80,71 @@ internal sealed class CacheStore
         return replies;
     }
 
+    private static bool IsStall(DatabaseException failed) => failed.SqlState is LockTimeout or "57P03" or ['0', '8', not 'P', ..];
+
+    private static bool IsRefusal(DatabaseException failed) => !failed.IsTransient && failed.SqlState != OutcomeUnknown;
+
+    /// <summary>A command that cannot run, such as one with too large a value, must not fail the others of its batch.</summary>
     private async Task CompleteAsync(List<Request> batch)
     {
-        Reply[]?[] replies = await IsolateFailuresAsync(batch);
+        batch.RemoveAll(TryGiveUp);
+        Reply[]?[] replies = [];
+        try
+        {
+            replies = batch.Count == 0 ? [] : await RetryAsync(batch);
+        }
+        catch (DatabaseException failed) when (IsStall(failed) && batch is [_] or [{ Stall: null }, ..])
+        {
+            batch.ForEach(request => _ = PostponeAsync(request, failed));
+        }
+        catch (DatabaseException failed) when ((IsStall(failed) || IsRefusal(failed)) && batch.Count > 1)
+        {
+            await CompleteAsync(batch[..(batch.Count / 2)]);
+            await CompleteAsync(batch[(batch.Count / 2)..]);
+        }
+        catch (DatabaseException failed) when (IsRefusal(failed) && batch is [{ Watched: null, Calls.Count: > 1 } pipeline])
+        {
+            _ = CompleteInHalvesAsync(pipeline);
+        }
+        catch (Exception failed)
+        {
+            Reply error = Reply.Error(Describe(failed));
+            batch.ForEach(request => request.Fail(error));
+        }
+
         for (int i = 0; i < replies.Length; i++)
         {
             batch[i].Done.SetResult(replies[i]);
         }
     }
 
-    /// <summary>A command that the database refuses, such as a value that is too large, must not fail the others of its batch.</summary>
-    private async Task<Reply[]?[]> IsolateFailuresAsync(List<Request> batch)
+    private async Task CompleteInHalvesAsync(Request pipeline)
     {
-        try
+        int half = pipeline.Calls.Count / 2;
+        Reply[]? first = await RunAsync(new Request([.. pipeline.Calls.Take(half)]));
+        Reply[]? second = await RunAsync(new Request([.. pipeline.Calls.Skip(half)]));
+        pipeline.Done.SetResult([.. first!, .. second!]);
+    }
+
+    private async Task PostponeAsync(Request request, DatabaseException cause)
+    {
+        TimeSpan pause = TimeSpan.FromMilliseconds(request.Stall is null ? 0 : Random.Shared.Next(128));
+        request.Stall = (request.Stall?.Since ?? time.GetTimestamp(), Reply.Error($"TRYAGAIN {cause.Message}"));
+        await Task.Delay(pause, time);
+        stalled.Add(request);
+    }
+
+    private bool TryGiveUp(Request request)
+    {
+        Reply? error = request.Abandoned.IsCancellationRequested ? Reply.Error("ERR the client has gone")
+            : request.Stall is var (since, last) && time.GetElapsedTime(since) >= RetryLimit ? last
+            : null;
+        if (error is not null)
         {
-            return await RetryAsync(batch);
+            request.Fail(error);
         }
-        catch (DatabaseException failed) when (!failed.IsTransient && failed.SqlState != OutcomeUnknown && batch.Count > 1)
-        {
-            return [.. await IsolateFailuresAsync(batch[..(batch.Count / 2)]), .. await IsolateFailuresAsync(batch[(batch.Count / 2)..])];
-        }
-        catch (DatabaseException failed) when (!failed.IsTransient && failed.SqlState != OutcomeUnknown
-            && batch is [{ Watched: null, Calls: [_, _, ..] calls }])
-        {
-            return [[.. (await IsolateFailuresAsync([.. calls.Select(call => new Request([call]))])).Select(replies => replies![0])]];
-        }
-        catch (Exception failed)
-        {
-            Reply error = Reply.Error(Describe(failed));
-            batch.ForEach(request => request.Failure = error);
-            return [.. batch.Select(request => request.Calls.Select(_ => error).ToArray())];
-        }
+
+        return error is not null;
     }
 
     private string Describe(Exception failure)
@@ -138,7 +174,7 @@ internal sealed class CacheStore
             {
                 access = Access.Write;
             }
-            catch (DatabaseException failed) when (time.GetElapsedTime(begun) < RetryLimit && (failed.IsTransient
+            catch (DatabaseException failed) when (time.GetElapsedTime(begun) < RetryLimit && !IsStall(failed) && (failed.IsTransient
                 || failed.SqlState == KeyRows.CreatedMeanwhile || (failed.SqlState == OutcomeUnknown && access <= Access.ReadMembers)))
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(1 << Math.Min(attempt, 7))), time);
@@ -155,7 +191,10 @@ internal sealed class CacheStore
             _ => null,
         };
         var space = new Keyspace((ISql?)transaction ?? database, access, time.GetUtcNow().ToUnixTimeMilliseconds());
-        await space.LoadAsync(batch.SelectMany(request => request.Calls.SelectMany(call => call.Keys).Concat(request.Watched?.Keys ?? [])));
+        ILookup<bool, Call> isSweep = batch.SelectMany(request => request.Calls).ToLookup(call => call.Name == Expiry.Sweep.Name);
+        await space.LoadAsync(
+            isSweep[false].SelectMany(call => call.Keys).Concat(batch.SelectMany(request => request.Watched?.Keys ?? [])),
+            isSweep[true].SelectMany(call => call.Keys));
         var replies = new Reply[]?[batch.Count];
         for (int i = 0; i < replies.Length; i++)
         {

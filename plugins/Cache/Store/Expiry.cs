@@ -11,7 +11,7 @@ internal sealed class Expiry(IServiceContext context, IDatabase database, CacheS
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>A writing batch deletes the expired ones among its keys. So it need only name them.</summary>
-    private static readonly Command Sweep = new("sweep", -1, Access.Write, KeyPlaces.All, _ => new(Reply.Ok));
+    public static readonly Command Sweep = new("sweep", -1, Access.Write, KeyPlaces.All, _ => new(Reply.Ok));
 
     public async Task RunAsync(CancellationToken cancel)
     {

@@ -11,8 +11,12 @@ namespace Picodata.Cache;
 /// </summary>
 internal sealed class Keyspace(ISql sql, Access access, long now)
 {
+    /// <summary>The instance's other writes wait for a batch, so it must not wait long itself.</summary>
+    private static readonly SqlCommand LockLimit = new("SELECT pg_catalog.set_config('lock_timeout', '1s', true)", []);
+
     private readonly Dictionary<KeyName, Entry> entries = [];
     private readonly List<SqlCommand> queued = [];
+    private bool hasLockLimit, hasWritten;
     private long lastVersion = Random.Shared.NextInt64(1, long.MaxValue / 2);
 
     /// <summary>Milliseconds since 1970. All commands of a batch have the same time.</summary>
@@ -20,19 +24,17 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
 
     public Entry this[KeyName name] => entries[name];
 
-    public async ValueTask LoadAsync(IEnumerable<KeyName> names)
+    /// <param name="swept">These are only deleted if they have expired. A missing one needs no lock.</param>
+    public async ValueTask LoadAsync(IEnumerable<KeyName> names, IEnumerable<KeyName> swept)
     {
-        foreach (KeyName name in names.Where(name => !entries.ContainsKey(name)))
-        {
-            entries.Add(name, new Entry(name));
-        }
-
+        Entry[] named = Add(names);
+        Add(swept);
         if (access == Access.Overwrite || entries.Count == 0)
         {
             return;
         }
 
-        IGrouping<int, Entry>[] groups = [.. entries.Values.GroupBy(entry => entry.Db)];
+        IGrouping<int, Entry>[] groups = [.. entries.Values.GroupBy(entry => entry.Db).OrderBy(group => group.Key)];
         IReadOnlyList<SqlResult> results = await RunAsync(groups.Select(group => KeyRows.Read(group, locks: access == Access.Write)));
         foreach ((IGrouping<int, Entry> group, SqlResult result) in groups.Zip(results))
         {
@@ -44,7 +46,7 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
 
         if (access == Access.Write)
         {
-            Entry[] missing = [.. entries.Values.Where(entry => !entry.Exists)];
+            Entry[] missing = [.. named.Where(entry => !entry.Exists)];
             queued.AddRange(missing.GroupBy(entry => entry.Db).Select(KeyRows.Reserve));
             Array.ForEach(missing, entry => entry.IsChanged = true);
         }
@@ -84,12 +86,16 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
     /// <summary>Deletes all keys of a database, or of all. The table's lock keeps other instances from creating keys meanwhile.</summary>
     public void DeleteAll(int? db)
     {
-        Queue("LOCK TABLE cache.keys IN EXCLUSIVE MODE");
-        foreach (string table in KeyTypes.Tables.Values.Prepend("cache.keys"))
+        if (db is null)
         {
-            Queue(db is null ? $"TRUNCATE {table}" : $"DELETE FROM {table} WHERE db = {db}");
+            queued.Clear();
         }
 
+        // After a write, TRUNCATE would first bring all rows of a spread table to the home.
+        string[] statements = [.. KeyTypes.Tables.Values.Prepend("cache.keys").Select(table =>
+            db is not null ? $"DELETE FROM {table} WHERE db = {db}" : hasWritten ? $"DELETE FROM {table}" : $"TRUNCATE {table}")];
+        Queue("LOCK TABLE cache.keys IN EXCLUSIVE MODE");
+        Array.ForEach(statements, statement => Queue(statement));
         foreach (Entry entry in entries.Values.Where(entry => entry.Db == (db ?? entry.Db)))
         {
             Forget(entry);
@@ -110,6 +116,13 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
 
     public async ValueTask<IReadOnlyList<SqlResult>> RunAsync(IEnumerable<SqlCommand> reads)
     {
+        hasWritten |= queued.Count > 0;
+        if (access is Access.Write or Access.Overwrite && !hasLockLimit)
+        {
+            queued.Insert(0, LockLimit);
+            hasLockLimit = true;
+        }
+
         int writes = queued.Count;
         SqlCommand[] all = [.. queued, .. reads];
         queued.Clear();
@@ -126,6 +139,10 @@ internal sealed class Keyspace(ISql sql, Access access, long now)
 
     private static void Forget(Entry entry) =>
         (entry.Type, entry.Value, entry.ExpiresAt, entry.Size, entry.Head, entry.Version) = (KeyTypes.None, null, null, 0, 0, 0);
+
+    /// <summary>Returns the entries that are new.</summary>
+    private Entry[] Add(IEnumerable<KeyName> names) =>
+        [.. names.Where(name => !entries.ContainsKey(name)).Select(name => entries[name] = new Entry(name))];
 
     /// <param name="deletes">False keeps the rows of missing keys, which hold their locks.</param>
     private void QueueChangedKeys(bool deletes)
