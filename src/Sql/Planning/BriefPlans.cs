@@ -16,7 +16,18 @@ internal static class BriefPlans
     private static readonly string[] ControlWords = ["begin", "commit", "end", "rollback", "start", "savepoint", "release", "set local"];
 
     /// <summary>True for a short text that begins as a transaction command or SET LOCAL does. These have no plan to keep, and are parsed at every use.</summary>
-    public static bool IsBriefCommand(string sql) => sql.Length <= 100 && ControlWords.Any(word => sql.StartsWith(word, StringComparison.OrdinalIgnoreCase));
+    public static bool IsBriefCommand(string sql)
+    {
+        foreach (string word in sql.Length <= 100 ? ControlWords : [])
+        {
+            if (sql.StartsWith(word, StringComparison.OrdinalIgnoreCase))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <summary>True when every node is of the brief kinds.</summary>
     public static bool IsBrief(PlanNode root)
