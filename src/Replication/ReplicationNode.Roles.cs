@@ -244,6 +244,10 @@ public sealed partial class ReplicationNode
         if (HandsOver)
         {
             database.RefuseSharedWrites(HandingOver);
+
+            // The hand-over may have ended, and allowed writes, since the look above.
+            if (!HandsOver)
+                SetWritable(present);
         }
         else if (IsCutOff)
         {

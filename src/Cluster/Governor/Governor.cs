@@ -179,9 +179,8 @@ public static class Governor
     private static GovernorStep.Elect? Substitute(View view, ReignRow reign)
     {
         bool isUnable = !view.CanRule(reign.Primary) || view.Sight(reign.Primary)!.Report.UnwritableFor > view.Timings.UnwritableLimit;
-        return isUnable && reign.InSync.Any(name => view.CanRule(name) && view.CanWrite(name))
-            ? Election(view, reign, $"primary {reign.Primary}: it cannot begin its term")
-            : null;
+        ImmutableArray<string> able = [.. reign.InSync.Where(name => view.CanRule(name) && view.CanWrite(name))];
+        return isUnable ? Election(view, reign, $"primary {reign.Primary}: it cannot begin its term", able) : null;
     }
 
     /// <summary>

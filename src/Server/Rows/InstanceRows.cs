@@ -204,9 +204,12 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             return;
         }
 
-        if (reign.Primary == member.Self.Name && path.Node.PrimaryTerm == 0)
+        if (reign.Primary == member.Self.Name && path.Node.PrimaryTerm == 0
+            && sql.WaitForPrimaryToEndAsync(cancel) is { IsCompleted: false } ending)
         {
-            await sql.WaitForPrimaryToEndAsync(cancel);
+            // An old session may wait for rows of the other primary, which only the new term would confirm.
+            path.Database.FailUnacknowledged("the primary has changed");
+            await ending;
         }
 
         try

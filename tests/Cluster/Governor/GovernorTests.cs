@@ -142,7 +142,7 @@ public sealed class GovernorTests
 
         Assert.Empty(Steps(builder, builder.See(named, other)));
         Assert.Empty(Steps(builder, builder.See(full, Unwritable(other, Timings.StepRetry))));
-        Assert.Contains("default_1_2", Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(full, other)))).Ask);
+        Assert.Equal(["default_1_2"], Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(full, other)))).Ask);
         Assert.Equal(["default_1_2"], Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(empty, other)))).Ask);
     }
 
