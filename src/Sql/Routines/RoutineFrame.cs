@@ -163,7 +163,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
         DbException failure;
         try
         {
-            planned.Variables?.MostRows = mostRows is 0 or long.MaxValue ? null : mostRows;
+            planned.Variables?.MostRows = planned.Statement is QueryStatement && mostRows is not (0 or long.MaxValue) ? mostRows : null;
             CheckVolatility(planned);
             return Session.Run(planned, parameters, mostRows);
         }

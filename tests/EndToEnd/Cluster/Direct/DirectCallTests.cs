@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 using static Picodata.EndToEnd.Cluster.DirectCluster;
 
@@ -34,27 +35,26 @@ public sealed class DirectCallTests(DirectCluster cluster)
         Assert.Equal((long)runs, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 
-    /// <summary>A run that reached its end at the owner would draw a value of its own.</summary>
     [Fact]
-    public async Task A_long_routine_that_writes_at_the_home_is_not_run_to_its_end_twice()
+    public async Task A_routine_that_writes_at_the_home_leaves_its_owner_before_its_end()
     {
         string t = await RoutinesAsync();
-        await cluster.AtHomeAsync($"CREATE SEQUENCE runs_{t}");
         await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
-        await cluster.Processes.UntilAsync("calls are direct", async () =>
+        await cluster.Processes.UntilAsync("it is left to the home", async () =>
         {
-            await RunAsync(client, Text("CALL add_{t}({key}, NULL)", t));
-            return await cluster.AtHomeAsync(WasDirect(client)) is true;
+            double before = await cluster.CountAtHomeAsync("home_bucket");
+            using var stop = new CancellationTokenSource();
+            await using var endless = new NpgsqlCommand($"""
+                DO LANGUAGE plpgsql $$ BEGIN
+                    UPDATE {t} SET n = 0 WHERE id = {Key}; UPDATE {t} SET n = 0 WHERE id = {cluster.HomeKey}; PERFORM pg_sleep(600);
+                END $$
+                """, client);
+            Task running = endless.ExecuteNonQueryAsync(stop.Token);
+            bool isLeft = await Poll.TryUntilAsync(async () => await cluster.CountAtHomeAsync("home_bucket") > before, 2, pauseMs: 20);
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+            return isLeft;
         });
-
-        await RunAsync(client, $"""
-            DO LANGUAGE plpgsql $$ BEGIN
-                UPDATE {t} SET n = 0 WHERE id = {Key}; UPDATE {t} SET n = 0 WHERE id = {cluster.HomeKey};
-                PERFORM pg_sleep(2); PERFORM nextval('runs_{t}');
-            END $$
-            """);
-
-        Assert.Equal(2L, await cluster.AtHomeAsync($"SELECT nextval('runs_{t}')"));
     }
 
     [Fact]

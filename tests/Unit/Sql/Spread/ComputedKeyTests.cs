@@ -59,6 +59,8 @@ public sealed class ComputedKeyTests
     [Theory]
     [InlineData("do $$ declare x int; begin select 100 / (1100 / a) into x from t where a > 0; assert x = 0; end $$", "")]
     [InlineData("do $$ declare x int; begin execute 'select id from t order by id desc offset 2' into x; assert x = 1198; end $$", "")]
+    [InlineData("do $$ declare x int; begin execute 'declare c cursor for select id from t; fetch c' into x; "
+        + "execute 'fetch c' into strict x; end $$", "")]
     [InlineData("do $$ declare x int; begin select id into strict x from t where a > 0; end $$", "P0003")]
     [InlineData("create function f() returns int language sql as 'select 100 / (1100 / a) from t where a > 0'; select f()", "(0)")]
     public async Task A_routine_computes_only_the_rows_that_it_takes(string sql, string expected)
