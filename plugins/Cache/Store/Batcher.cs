@@ -17,8 +17,8 @@ internal sealed class Request(IReadOnlyList<Call> calls)
     /// <summary>A request that has not run when this is cancelled is dropped, because its client would not get what it removes.</summary>
     public CancellationToken Abandoned { get; init; }
 
-    /// <summary>When it first met a lock or an absent replicaset, and the reply for the last of these.</summary>
-    public (long Since, Reply Error)? Stall { get; set; }
+    /// <summary>Set when its batch has met a lock or an absent replicaset: since when its time runs, and the last error.</summary>
+    public (long? Since, Reply Error)? Stall { get; set; }
 
     public long Bytes => calls.Sum(call => call.Bytes);
 

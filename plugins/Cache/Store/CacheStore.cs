@@ -95,7 +95,7 @@ internal sealed class CacheStore
         }
         catch (DatabaseException failed) when (IsStall(failed) && batch is [_] or [{ Stall: null }, ..])
         {
-            batch.ForEach(request => _ = PostponeAsync(request, failed));
+            batch.ForEach(request => _ = PostponeAsync(request, failed, isAlone: batch.Count == 1));
         }
         catch (DatabaseException failed) when ((IsStall(failed) || IsRefusal(failed)) && batch.Count > 1)
         {
@@ -126,10 +126,13 @@ internal sealed class CacheStore
         pipeline.Done.SetResult([.. first!, .. second!]);
     }
 
-    private async Task PostponeAsync(Request request, DatabaseException cause)
+    private async Task PostponeAsync(Request request, DatabaseException cause, bool isAlone)
     {
         TimeSpan pause = TimeSpan.FromMilliseconds(request.Stall is null ? 0 : Random.Shared.Next(128));
-        request.Stall = (request.Stall?.Since ?? time.GetTimestamp(), Reply.Error($"TRYAGAIN {cause.Message}"));
+
+        // The lock may be that of another request's key.
+        long? now = isAlone || cause.SqlState != LockTimeout ? time.GetTimestamp() : null;
+        request.Stall = (request.Stall?.Since ?? now, Reply.Error($"TRYAGAIN {cause.Message}"));
         await Task.Delay(pause, time);
         stalled.Add(request);
     }
@@ -137,7 +140,7 @@ internal sealed class CacheStore
     private bool TryGiveUp(Request request)
     {
         Reply? error = request.Abandoned.IsCancellationRequested ? Reply.Error("ERR the client has gone")
-            : request.Stall is var (since, last) && time.GetElapsedTime(since) >= RetryLimit ? last
+            : request.Stall is ({ } since, var last) && time.GetElapsedTime(since) >= RetryLimit ? last
             : null;
         if (error is not null)
         {
