@@ -100,6 +100,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         // a replicaset without rows may be expelled, and nobody could ask it then
         await reign.Decider.WaitToldAsync(statement).ConfigureAwait(false);
         await OpenViewAsync(new ReadScope(table.SpaceId)).ConfigureAwait(false);
+        await WaitReplicatedAsync().ConfigureAwait(false);
         return await BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets])).ConfigureAwait(false);
     }
 
@@ -115,7 +116,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     /// <remarks>A prepared transaction relies on the rows that it has found here, so no failover may lose them.</remarks>
     public async ValueTask<BranchRows> WritesAsync()
     {
-        await ReadWait.Retriable(database.WaitReplicatedAsync(transaction.ReadLsn, statement)).ConfigureAwait(false);
+        await WaitReplicatedAsync().ConfigureAwait(false);
         return await BeginScanAsync(new Scan(transaction.OpenWrites(), null, [])).ConfigureAwait(false);
     }
 
@@ -279,6 +280,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
             if (found.Outcome != WriteOutcome.Done || (await WriteAsync(BranchWrite.Delete, spaceId, key, default).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
                 throw RowMoves.Unmoved(found.Outcome);
         }
+
+        // A source without writes is not prepared, so nothing else would wait for the deletes that have emptied it.
+        await (rows.Length == 0 ? WaitReplicatedAsync() : default).ConfigureAwait(false);
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
     }
 
@@ -286,7 +290,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         await PoolThread.Anew; // the caller must send heartbeats meanwhile
         DefinitionTrial.Run(transaction, description.Span, statement);
-        await WaitAcknowledgedAsync().ConfigureAwait(false);
+        await WaitReplicatedAsync().ConfigureAwait(false);
     }
 
     public async ValueTask DraftIndexAsync(ReadOnlyMemory<byte> indexRow)
@@ -457,6 +461,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         long number = transaction.ReadLsn;
         return database.MayAnswer(number) ? default : ReadWait.Retriable(database.WaitDurableAsync(number, statement));
     }
+
+    /// <summary>For a read whose result the home commits. An asynchronous failover here must not bring a deleted row back.</summary>
+    private ValueTask WaitReplicatedAsync() => ReadWait.Retriable(database.WaitReplicatedAsync(transaction.ReadLsn, statement));
 
     private void EndScans()
     {

@@ -31,8 +31,9 @@ internal sealed class FollowedLog(IFileSystem files, string replicaset, ArchiveI
         }
     }
 
-    public bool Reaches(LogPlace place) =>
-        place.Lsn == Place.Lsn || Ahead().FirstOrDefault(transaction => transaction.Place.Lsn >= place.Lsn)?.Place == place;
+    /// <remarks>A later term that has begun at or before <see cref="Place"/> has given that LSN to another row.</remarks>
+    public bool Reaches(LogPlace place) => (place.Lsn == Place.Lsn && !(place.Term > Place.Term && place.TermStart <= Place.Lsn))
+        || Ahead().FirstOrDefault(transaction => transaction.Place.Lsn >= place.Lsn)?.Place == place;
 
     /// <param name="place">A position that the log <see cref="Reaches"/>.</param>
     public IReadOnlyList<SourceTransaction> Take(LogPlace place)

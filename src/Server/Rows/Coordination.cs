@@ -82,6 +82,22 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         return holdings;
     }
 
+    /// <summary>Keeps definitions from changing until the result is disposed of. No failover can undo the earlier changes then.</summary>
+    public async ValueTask<IDisposable?> HoldTablesAsync(CancellationToken cancel)
+    {
+        IDisposable? held = await coordinator.HoldTablesAsync(cancel);
+        try
+        {
+            await (held is null ? default : database.WaitReplicatedAsync(database.AppliedLsn, cancel));
+            return held;
+        }
+        catch
+        {
+            held?.Dispose();
+            throw;
+        }
+    }
+
     public void Begin(SqlEngine opened)
     {
         engine = opened;

@@ -74,7 +74,8 @@ internal sealed class StraySweeper(InstanceContext here, ICatalog catalog, Coord
     {
         foreach (SpreadTable table in tables().Where(table => !swept.Contains((replicaset, term, table.SpaceId))))
         {
-            if (await coordinator.DeleteStraysAsync(table, replicaset, cancel) is > 0 and var count)
+            // The search that finds nothing waits until the replicas have the deletes.
+            while (await coordinator.DeleteStraysAsync(table, replicaset, cancel) is > 0 and var count)
             {
                 here.Log.LogWarning(
                     "{Count} old rows of table {Table} were deleted at {Replicaset}: their buckets had left it after its copy was made",

@@ -38,7 +38,7 @@ internal sealed class GlobalRows(ReadView view)
         : spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.IsSystem == true;
 
     /// <summary>Appends the global rows out of rows as they stand in a log, as far as their LSN is above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
-    /// <returns>True when some of them define or truncate a table.</returns>
+    /// <returns>True when some of them are of the catalog, or are bucket maps.</returns>
     public bool Copy(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
     {
         bool hasDefinitions = false;
@@ -58,7 +58,9 @@ internal sealed class GlobalRows(ReadView view)
             if (header.Lsn > afterLsn && header.Type != RequestType.Nop && Includes(body.SpaceId, rows.Slice(key.Start, key.Length)))
             {
                 target.WriteRaw(rows[start..reader.Position]);
-                hasDefinitions |= KindOf(body.SpaceId) == Kind.ByTarget;
+                hasDefinitions |= body.SpaceId == SystemSpaces.Schema
+                    ? !TryReadNews(rows.Slice(key.Start, key.Length), out _)
+                    : IsCatalog(body.SpaceId, default);
             }
         }
         return hasDefinitions;

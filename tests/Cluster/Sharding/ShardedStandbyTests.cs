@@ -1,4 +1,5 @@
 using Picodata.Backup;
+using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -39,6 +40,37 @@ public sealed class ShardedStandbyTests
             await standby.FollowAsync("");
             return StandbyTarget.Find(standby.Replay, RecoveryTarget.Newest, DateTimeOffset.UtcNow).LeftOut();
         }
+    }
+
+    /// <summary>The row of the new term takes the LSN of the commit that was lost.</summary>
+    [Fact]
+    public async Task A_standby_stops_when_an_owner_has_discarded_its_last_commit()
+    {
+        await using SpreadBank bank = await StartAsync(1);
+        await using var standby = new BankStandby(bank.Backups);
+        await WriteAsync(bank, new Random(1));
+        TestOwner west = ((SinglePlace)bank.Places["west"]).Owner;
+        await Poll.UntilAsync(() => west.Database.PreparedTransactions().Count == 0);
+        await bank.Coordinator.Marks.MarkAsync();
+        ModelledDisk copy = west.Disk.AfterKill();
+        using (Transaction lost = west.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+        {
+            lost.BeginStatement();
+            TestTables.Put(lost, Table.SpaceId, west.Rows(Table.SpaceId).Keys.First(), 77);
+            lost.EndStatement();
+            await west.Database.WaitDurableAsync(lost.Commit(), CancellationToken.None);
+        }
+
+        ClusterMark? before = await bank.Coordinator.Marks.MarkAsync();
+        await bank.Backups.ShipAsync();
+        await standby.FollowAsync("before");
+        await west.GoBackToAsync(copy);
+        bank.Home.MarkRestorePoint("a commit at the home");
+        await Poll.UntilAsync(async () => await bank.Coordinator.Marks.MarkAsync() is { } mark && mark != before);
+        await bank.Backups.ShipAsync();
+
+        Assert.Equal(0, await standby.FollowAsync("after", restarts: true));
+        Assert.Contains("has discarded the commit", standby.Replay.Obstacle());
     }
 
     [Fact]

@@ -57,6 +57,26 @@ public sealed class WideCommitTests
         Assert.Equal("(100)", await twins.Spread.RunAsync(Sum));
     }
 
+    /// <summary>A failover of that owner could otherwise bring back a row that the index refuses.</summary>
+    [Fact]
+    public async Task A_new_index_waits_until_the_replicas_of_an_owner_have_its_deletes()
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        TaskCompletionSource asked = new(), replicated = new();
+        twins.Places.Owners["owner1"].SetReplicaWait(_ =>
+        {
+            asked.TrySetResult();
+            return replicated.Task;
+        });
+
+        Task<string> index = Task.Run(() => twins.Spread.RunAsync("create unique index on t (k, a)"));
+
+        Assert.Same(asked.Task, await Task.WhenAny(asked.Task, index));
+        Assert.False(index.IsCompleted);
+        replicated.SetResult();
+        await index;
+    }
+
     /// <summary>The home would otherwise give the values again after a failover, while the owner keeps the rows that have them.</summary>
     [Fact]
     public async Task An_owner_commits_alone_only_when_the_replicas_of_the_home_have_the_drawn_values()
