@@ -47,7 +47,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
         await (pause > TimeSpan.Zero ? time.WaitAsync(pause, cancel) : default).ConfigureAwait(false);
         GlobalCopy copy = database.ContinueGlobalCopy();
         GlobalPosition position = wantsImage ? default : copy.Position ?? default;
-        reached = new(position);
+        await ReachAsync(database, copy, position, cancel).ConfigureAwait(false);
         questions.Wake = toAsk.Set;
         using var silence = new SilenceLimit(ReplicationWire.Silence, time, cancel);
         Stream stream = await network.OpenAsync(address, Service, new GlobalOpening(cluster, name, position).Encode(), silence.Token).ConfigureAwait(false);
@@ -89,13 +89,18 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
                     break;
                 case FrameKind.ImageEnd when image is { } rows && body.Length >= 24 && Number(body, 0) == rows.Count:
                     await copy.WaitForPreparedAsync(time, silence.Token).ConfigureAwait(false);
-                    Take(copy, rows, new GlobalPosition(Number(body, 1), Number(body, 2)));
+                    var position = new GlobalPosition(Number(body, 1), Number(body, 2));
+                    Take(copy, rows, position);
+                    await ReachAsync(database, copy, position, silence.Token).ConfigureAwait(false);
                     image = null;
                     break;
                 case FrameKind.Batch when body.Length >= GlobalWire.BatchHead:
                     await copy.WaitForPreparedAsync(time, silence.Token).ConfigureAwait(false);
-                    Take(copy, frames.Rows(GlobalWire.BatchHead), Number(body, 0));
-                    reached = new(new GlobalPosition(Number(body, 0), Number(body, 1)));
+                    var end = new GlobalPosition(Number(body, 0), Number(body, 1));
+                    if (Take(copy, frames.Rows(GlobalWire.BatchHead), end.Term))
+                        await ReachAsync(database, copy, end, silence.Token).ConfigureAwait(false);
+                    else
+                        reached = new(end);
                     break;
                 case FrameKind.Progress when body.Length >= 16:
                     copy.EnsureHeld();
@@ -141,16 +146,26 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
 
         (wantsImage, pause) = (false, TimeSpan.Zero);
         log.LogInformation("received the global rows of the home replicaset up to {Position}: {Count}", position, image.Count);
-        reached = new(position);
         changed();
     }
 
-    private void Take(GlobalCopy copy, ReadOnlyMemory<byte> rows, long term)
+    /// <summary>Branches rely on the definitions of a position that is reached, so a full disk must not take these back later.</summary>
+    private async ValueTask ReachAsync(Database database, GlobalCopy copy, GlobalPosition position, CancellationToken cancel)
+    {
+        await database.WaitSyncedAsync(database.AppliedLsn, cancel).ConfigureAwait(false);
+        copy.EnsureHeld();
+        reached = new(position);
+    }
+
+    /// <summary>Returns true when the catalog has changed.</summary>
+    private bool Take(GlobalCopy copy, ReadOnlyMemory<byte> rows, long term)
     {
         try
         {
-            if (copy.Apply(rows, term))
-                changed();
+            if (!copy.Apply(rows, term))
+                return false;
+            changed();
+            return true;
         }
         catch (CorruptionException)
         {

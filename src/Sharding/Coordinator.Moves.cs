@@ -181,6 +181,9 @@ public sealed partial class Coordinator
             await moving.LockAsync(home, table.SpaceId, TableLockMode.Shared, cancel).ConfigureAwait(false);
             await look.BeginStatementAsync([new ShardAccess(table, default, NeedsView: true)], readsHome: true, cancel).ConfigureAwait(false);
             await look.Moves.FindAsync(found, cancel).ConfigureAwait(false);
+
+            // A full disk can take a DELETE back, and its rows would be missing from the list.
+            await Database.WaitDurableAsync(home.ReadLsn, cancel).ConfigureAwait(false);
             return found;
         }
         catch

@@ -26,6 +26,9 @@ public sealed record CoordinatorEnvironment
     /// <summary>False while a member runs a version before 0.3.0, which knows no marks, parts of backups or tickets.</summary>
     public Func<bool> KnowsParts { get; init; } = () => true;
 
+    /// <inheritdoc cref="OwnerPeers.IsDiskFull"/>
+    public Func<bool> IsDiskFull { get; init; } = () => false;
+
     /// <summary>Marks leave out a replicaset that has been silent for so long.</summary>
     public TimeSpan AbsentAfter { get; init; } = TimeSpan.FromSeconds(3);
 

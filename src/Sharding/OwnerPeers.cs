@@ -24,6 +24,9 @@ public sealed record OwnerPeers(string Replicaset, IPeerNetwork Network, Func<st
     /// <summary>False while a member runs 0.2.0 or older, which knows no leases, places in notes or questions to the home.</summary>
     public Func<bool> AreAllUpgraded { get; init; } = () => true;
 
+    /// <summary>True while the disk is known to take no writes. Work in the background then tries none.</summary>
+    public Func<bool> IsDiskFull { get; init; } = () => false;
+
     /// <summary>Of the owner, when this primary began.</summary>
     public required long Term { get; init; }
 }

@@ -102,5 +102,6 @@ public sealed class OwnerReign : IAsyncDisposable
             Replicaset = decider,
             FateOf = peers?.FateOf ?? (_ => ReplicasetFate.Member),
             AreAllUpgraded = peers?.AreAllUpgraded ?? (() => false),
+            IsDiskFull = peers?.IsDiskFull ?? (() => false),
         };
 }

@@ -25,14 +25,14 @@ public sealed partial class Database
         return row.MoveNext() ? ClusterMark.Read(SystemSpaces.Schema, row.Current) : null;
     }
 
-    /// <summary>Logs a mark in a commit of its own, and returns the commit's LSN.</summary>
-    public long WriteMark(ClusterMark mark)
+    /// <summary>Logs a mark in a commit of its own, and returns the commit's LSN and its number to wait for.</summary>
+    public (long Lsn, long Number) WriteMark(ClusterMark mark)
     {
         byte[] row = mark.ToRow();
         lock (Engine.Gate)
         {
-            Engine.CommitRow(SystemSpaces.Schema, row);
-            return pipeline.LogLsn;
+            long number = Engine.CommitRow(SystemSpaces.Schema, row);
+            return (pipeline.LogLsn, number);
         }
     }
 

@@ -27,6 +27,9 @@ public sealed partial class Database
     /// <summary>LSN of the newest commit that is applied in memory; not necessarily durable.</summary>
     public long AppliedLsn => Engine.AppliedLsn;
 
+    /// <summary>Grows whenever commits are taken back. <see cref="AppliedLsn"/> then falls, so a wait for it would miss their loss.</summary>
+    public long Generation => Engine.Generation;
+
     /// <summary>Bytes of rows and indexes in use, of <see cref="StorageOptions.MemtxMemory"/>.</summary>
     public long UsedMemory => Engine.UsedMemory;
 

@@ -57,7 +57,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         ILogger words = here.Loggers.CreateLogger("Sharding");
         var owners = new Owners(here.Network, options, words);
         Coordination? coordination = null;
-        var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.Coordinator.HoldTablesAsync(cancel))
+        var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.HoldTablesAsync(cancel))
         {
             FindDeciders = new WaitingParts(here, member).FindDecidersAsync,
         };
@@ -68,6 +68,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
             AreMembersCurrent = () => member.AllKnow(ClusterFeature.WorkAtOwners),
+            IsDiskFull = () => path.Node.UnwritableFor > TimeSpan.Zero,
             KnowsParts = member.AllKnowClusterRestores,
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,
@@ -156,6 +157,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         WaitCurrent = cancel => global.Follower().WaitCurrentAsync(cancel),
         FateOf = FateOf,
         AreAllUpgraded = member.AllKnowClusterRestores,
+        IsDiskFull = () => path.Node.UnwritableFor > TimeSpan.Zero,
         Term = path.Node.PrimaryTerm,
     };
 

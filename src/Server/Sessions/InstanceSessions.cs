@@ -56,8 +56,8 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
                 _ = Rehearsal.RunAsync(Trusted, cancel);
             }
 
-            // parameters of ALTER SYSTEM come to a replica with the rows
-            if (sql.IsStandby && rows.Data?.Database.ForeignCatalogChanges is { } changes && changes != foreignChanges)
+            // parameters of ALTER SYSTEM come to a replica with the rows, and a full disk takes them back at the home
+            if ((sql.IsStandby || sql.Writes) && rows.Data?.Database.ForeignCatalogChanges is { } changes && changes != foreignChanges)
             {
                 foreignChanges = changes;
                 sql.Refresh();
@@ -108,7 +108,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     {
         for (Task next = here.Changes.Next; !(sql.IsOpen && member.IsHome); next = here.Changes.Next)
         {
-            if (!member.IsHome || member.Model.ReignOf(member.Self.ReplicasetName)?.Primary != member.Self.Name)
+            if (!member.IsHome || IsCutOff || member.Model.ReignOf(member.Self.ReplicasetName)?.Primary != member.Self.Name)
             {
                 throw new PeerException(PeerFailure.Refused, "the instance is not the primary that holds the rows: it cannot run sessions forwarded by other instances");
             }

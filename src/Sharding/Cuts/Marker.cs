@@ -133,6 +133,12 @@ public sealed class Marker
         if (!isAtHome && (coordinator.Database.LogLsn != markedLsn || Array.Exists(asked, HasChanged)))
         {
             backlog.Expose(began);
+            if (environment.IsDiskFull())
+            {
+                // Each write that fails ends all open transactions here.
+                throw new DbException(SqlStates.DiskFull, "the disk of the home's primary takes no writes");
+            }
+
             await CutAsync([.. asked.Where(watch => watch.IsSilent).Select(watch => watch.Name)]).ConfigureAwait(false);
             markedMapChanges = mapChanges;
         }
@@ -160,7 +166,8 @@ public sealed class Marker
         using (cut)
         {
             ClusterMark mark = await cut.ConfirmAsync().ConfigureAwait(false);
-            long lsn = coordinator.Database.WriteMark(mark);
+            (long lsn, long number) = coordinator.Database.WriteMark(mark);
+            await coordinator.Database.WaitSyncedAsync(number, life).ConfigureAwait(false);
             (last, markedLsn) = (mark, lsn == mark.Home.Lsn + 1 ? lsn : -1);
             foreach (OwnerWatch watch in watches.Values)
             {

@@ -40,10 +40,14 @@ internal sealed class PlaceCut : IOpenCut, IDisposable
     {
         try
         {
+            long generation = reign.Database.Generation;
             HashSet<Guid> missing = [.. order.Unheard, .. await ApplyAsync(order.Decided).ConfigureAwait(false)];
             SharedView opened = reign.Database.OpenSharedView(order.Uses);
             List<PreparedPart> doubtful = reign.Parts.FindAll(part => missing.Contains(part.Id) || IsLapsed(part, order));
-            bool isOpen = reign.Commits.Release(hold) && !(order.HomeLsn is { } home && opened.HomePosition?.Lsn > home);
+
+            // A full disk may have taken a decided part back before the view was opened.
+            bool hasParts = order.Decided.Count == 0 || reign.Database.Generation == generation;
+            bool isOpen = reign.Commits.Release(hold) && hasParts && !(order.HomeLsn is { } home && opened.HomePosition?.Lsn > home);
 #if PLANTED_BUGS
             doubtful.RemoveAll(part => PlantedBugs.IgnoresUnheardDecider && part.IsAlive);
 #endif

@@ -147,7 +147,7 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
         Task ends = Task.WhenAll(asked.Select((part, i) => outcomes?[i] switch
         {
             not null when outcomes[i] == true || part.IsCommitted => reign.Parts.CommitAsync(part.Id),
-            false => Task.FromResult(reign.Parts.Undo(part.Id)),
+            false => Task.FromResult(reign.Parts.Undo(part.Id, isSettled: part.IsRolledBack)),
             _ => Task.CompletedTask,
         }));
         await ReadWait.Retriable(new ValueTask(ends)).ConfigureAwait(false);
@@ -170,6 +170,9 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
                 }
 
                 late.RemoveAll(part => part.HasBranch || reign.Time.GetElapsedTime(part.PreparedAt) < Wire.Pause);
+
+                // Each write that fails ends all open transactions here.
+                late.RemoveAll(part => (part.IsCommitted || part.IsRolledBack) && Wire.IsDiskFull());
             }
 
             try

@@ -75,6 +75,9 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
     /// <inheritdoc cref="OwnerPeers.AreAllUpgraded"/>
     public required Func<bool> AreAllUpgraded { get; init; }
 
+    /// <inheritdoc cref="OwnerPeers.IsDiskFull"/>
+    public Func<bool> IsDiskFull { get; init; } = () => false;
+
     public TimeProvider Time => time;
 
     /// <summary>Between two tries of a call.</summary>

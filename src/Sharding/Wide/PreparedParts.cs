@@ -209,9 +209,12 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
             return await CommitAsync(id, isSettled: true).ConfigureAwait(false);
         }
 
+        long generation = Database.Generation;
         Undo(id, isSettled: true);
-        await Database.WaitDurableAsync(Database.AppliedLsn, work.Life).ConfigureAwait(false);
-        return true;
+        await Database.WaitReplicatedAsync(Database.AppliedLsn, work.Life).ConfigureAwait(false);
+        return Database.Generation == generation
+            ? true
+            : throw new DbException(SqlStates.SerializationFailure, "commits were rolled back because the log could not be written");
     }
 
     /// <summary>Frees all locks: another instance is the primary now.</summary>

@@ -168,13 +168,15 @@ internal sealed partial class Engine : IDisposable
             }
 
             Volatile.Write(ref generation, generation + 1);
+            int catalogChanges = commits.Count(ChangesCatalog);
             foreach (CommitUndo undo in commits)
             {
                 TakeBack(undo, buriesRows: true);
             }
 
             KeyLsns.TakeBack(appliedLsn);
-            Sequences.ForgetLoggedAhead();
+            Sequences.FollowUndo();
+            Volatile.Write(ref foreignCatalogChanges, foreignCatalogChanges + catalogChanges);
         }
     }
 

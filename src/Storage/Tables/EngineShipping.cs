@@ -13,7 +13,7 @@ internal sealed unsafe partial class Engine
     private long foreignCatalogChanges;
     private byte[]? news;
 
-    /// <summary>Rows of system tables that others than transactions of this instance have changed, so far.</summary>
+    /// <summary>Rows of system tables that others than transactions of this instance have changed, or that were taken back, so far.</summary>
     internal long ForeignCatalogChanges => Volatile.Read(ref foreignCatalogChanges);
 
     /// <summary>See <see cref="Database.ListenToNews"/>. Set under the gate.</summary>
@@ -162,9 +162,7 @@ internal sealed unsafe partial class Engine
             throw new RowApplyException("rows that the replicaset shares", $"a row of replica-local table {space.Id} (\"{space.Def.Name}\")");
         }
 
-        // what a replicaset writes about itself is nothing that statements are planned with
-        bool isOwn = space.Id == SystemSpaces.Schema && (TakeNews(row.Tuple.Span) || GlobalRows.IsOwnKey(row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span));
-        if (space.Def.IsSystem && space.Id != SystemSpaces.SequenceData && !isOwn)
+        if (!(space.Id == SystemSpaces.Schema && TakeNews(row.Tuple.Span)) && IsOfCatalog(space, row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span))
         {
             Volatile.Write(ref foreignCatalogChanges, foreignCatalogChanges + 1);
         }
@@ -176,7 +174,7 @@ internal sealed unsafe partial class Engine
         else if (ShippedTuple(space, in row) is { IsEmpty: false } tuple)
         {
             ShippedPut(space, tuple, row.Operation == RecoveredOperation.Insert);
-            if (isOwn && Database.TryReadReign(tuple, out _))
+            if (space.Id == SystemSpaces.Schema && Database.TryReadReign(tuple, out _))
             {
                 EmptyTemporary();
             }
@@ -285,5 +283,23 @@ internal sealed unsafe partial class Engine
         {
             ApplySchema(step);
         }
+    }
+
+    /// <summary>True for a row that statements are planned with. What a replicaset writes about itself is none.</summary>
+    private static bool IsOfCatalog(Space space, ReadOnlySpan<byte> tupleOrKey) => space.Def is { IsSystem: true, IsLocal: false }
+        && space.Id != SystemSpaces.SequenceData && !(space.Id == SystemSpaces.Schema && GlobalRows.IsOwnKey(tupleOrKey));
+
+    private static bool ChangesCatalog(CommitUndo undo)
+    {
+        for (int i = 0; i < undo.Count; i++)
+        {
+            if (undo[i] is { Kind: CommitUndo.StepKind.Put or CommitUndo.StepKind.Delete } step
+                && IsOfCatalog(step.Space!, RowArena.Span(step.Kind == CommitUndo.StepKind.Put ? step.New : step.Old)))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 }

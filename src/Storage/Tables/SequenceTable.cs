@@ -71,12 +71,23 @@ internal sealed unsafe class SequenceTable(Engine engine)
         return state.Definition.Position(state.HasValue, state.Value, state.IsUncalled);
     }
 
-    /// <summary>Commits were taken back, maybe those that logged values ahead.</summary>
-    public void ForgetLoggedAhead()
+    /// <summary>Commits were taken back. They may have logged values ahead, changed a definition, or set a sequence back.</summary>
+    public void FollowUndo()
     {
-        foreach (State state in states.Values)
+        foreach ((uint id, State state) in states)
         {
-            (state.Left, state.Version) = (0, ++lastVersion);
+            if (DefinitionOf(id) is null)
+            {
+                states.Remove(id);
+                continue;
+            }
+
+            State stored = Read(id);
+            (state.Definition, state.Left, state.Version) = (stored.Definition, 0, ++lastVersion);
+            if (stored.HasValue && !stored.Definition.HasReached(state.HasValue ? state.Value : null, stored.Value))
+            {
+                (state.HasValue, state.Value, state.IsUncalled) = (true, stored.Value, false);
+            }
         }
     }
 

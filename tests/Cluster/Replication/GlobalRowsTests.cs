@@ -56,6 +56,46 @@ public sealed class GlobalRowsTests
         Assert.DoesNotContain("b", home.Authority.Current.InSync);
     }
 
+    [Theory]
+    [InlineData("sql:type:1")]
+    [InlineData("pico:shards:1")]
+    public async Task G1_Types_and_maps_wait_for_the_replicas_of_an_asynchronous_home(string name)
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(2, options: name => TestReplicaset.Default(name) with { IsAsync = true });
+        await using TestReplicaset other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        Database source = home["a"].Database;
+        Tables.Prepare(source);
+        await following.WaitCurrentAsync();
+        home["b"].Outgoing.IsStalled = true;
+        byte[] row = [0x95, .. SystemSpaces.SchemaKey(name).AsSpan(1), 0, 0, 0, 0];
+
+        await source.WaitDurableAsync(Commit(source, writer => TestTables.Done(writer.Insert(SystemSpaces.Schema, row))), CancellationToken.None);
+
+        await following.WaitCurrentAsync();
+        Assert.DoesNotContain("b", home.Authority.Current.InSync);
+    }
+
+    [Fact]
+    public async Task A_definition_that_a_full_disk_took_back_does_not_count_as_reached()
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        (Database source, Database owner) = (home["a"].Database, other["a"].Database);
+        Tables.Prepare(source);
+        await following.WaitCurrentAsync();
+        other["a"].Disk.Faults = operation =>
+            operation.Kind == DiskOperationKind.Write && operation.Path.EndsWith(".xlog", StringComparison.Ordinal) ? DiskFault.Full : DiskFault.None;
+        await source.WaitDurableAsync(Tables.Create(source, Sharded, isGlobal: false), CancellationToken.None);
+
+        await Poll.UntilAsync(() => owner.LogStatistics.TakenBack > 0, "the refusal");
+
+        Assert.InRange(following.Follower.HomeLsn, 0, source.LogLsn - 1);
+        other["a"].Disk.Faults = null;
+        await following.WaitCurrentAsync();
+        Assert.NotNull(owner.Schema.Space(Sharded));
+    }
+
     [Fact]
     public async Task A_position_of_an_earlier_term_does_not_stand_for_one_of_a_later_term()
     {

@@ -1,11 +1,11 @@
 using System.Text;
 using Picodata.Core;
-using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.PgWire;
 using Picodata.Sql;
 using Picodata.Unit.PgWire;
 using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Session;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Spread;
@@ -79,24 +79,13 @@ public sealed class RentedRoundTests : IAsyncLifetime
     {
         // Nothing of the set-up is left to be written after this, so the fault hits the cause below.
         Assert.NotNull((await RunAsync("insert into t values (3, 0)", new OpenTicket())).Answer);
-        var writing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var fails = new ManualResetEventSlim();
-        places.OwnerDisks["owner1"].Faults = operation =>
-        {
-            if (operation.Kind != DiskOperationKind.Write || !writing.TrySetResult())
-            {
-                return DiskFault.None;
-            }
-
-            fails.Wait();
-            return DiskFault.Full;
-        };
+        var write = new FailingWrite(places.OwnerDisks["owner1"]);
         Task first = Task.Run(() => RunAsync(cause, new OpenTicket()));
-        await writing.Task;
+        await write.Began;
 
         Task<DirectReply> second = RunAsync(sql, new OpenTicket());
         bool isEarly = await Poll.TryUntilAsync(() => second.IsCompleted, 0.3);
-        fails.Set();
+        write.Fail();
 
         await Assert.ThrowsAsync<DbException>(() => first);
         await Task.WhenAny(second);
