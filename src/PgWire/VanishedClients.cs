@@ -8,7 +8,8 @@ namespace Picodata.PgWire;
 /// A client whose machine has lost its power or its network says no word of it. The system asks for a sign of life after a minute of silence, or sooner where the machine's settings say so, and closes the socket when none comes;
 /// the connection then ends as if the client had closed it, also while its statement runs, and gives back its locks.
 /// </summary>
-internal static class VanishedClients
+/// <remarks>Connections between instances are watched too: they carry relayed sessions and branches, which hold locks.</remarks>
+public static class VanishedClients
 {
     /// <summary>Seconds, and the number of questions.</summary>
     private const int Silence = 60, Between = 10, Questions = 3;
@@ -16,9 +17,13 @@ internal static class VanishedClients
     /// <summary>TCP_USER_TIMEOUT: how long what was sent may go without an answer, in milliseconds.</summary>
     private const int UserTimeout = 18, Unanswered = 90_000;
 
-    public static void Watch(ConnectionContext connection)
+    /// <summary>Does nothing for a connection without a TCP socket.</summary>
+    public static void Watch(ConnectionContext connection) => Watch(connection.Features.Get<IConnectionSocketFeature>()?.Socket);
+
+    /// <inheritdoc cref="Watch(ConnectionContext)"/>
+    public static void Watch(Socket? socket)
     {
-        if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { ProtocolType: ProtocolType.Tcp } socket)
+        if (socket is not { ProtocolType: ProtocolType.Tcp })
         {
             return;
         }

@@ -24,7 +24,10 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
     private bool isInDoubt = true;
     private bool isRestoring;
     private volatile Task answering = Task.CompletedTask;
-    private Task fencing = Task.CompletedTask;
+    private Task fencing = Task.CompletedTask, probing = Task.CompletedTask;
+
+    /// <summary>It has stayed away, and an attempt to reach it takes long, as when its machine has lost its power.</summary>
+    private volatile bool hasVanished;
 
     public string Name => name;
 
@@ -51,18 +54,46 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
                     hint: $"`picodata settle {name}` fills them from a backup, or gives them up");
             }
 
+            await (hasVanished ? RequireBackAsync(cancel) : default).ConfigureAwait(false);
+            long began = time.GetTimestamp();
             try
             {
                 Place place = await TryBeginAsync(isolation, cancel).ConfigureAwait(false);
                 Volatile.Write(ref awaySince, 0);
                 return place;
             }
-            catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure && IsExpectedBack())
+            catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure)
             {
+                if (!IsExpectedBack())
+                {
+                    hasVanished = time.GetElapsedTime(began) > RetryPause;
+                    throw;
+                }
+
                 using var pause = new PeriodicTimer(LookPause, time);
                 await pause.WaitForNextTickAsync(cancel).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>O2. The callers share one attempt to reach the owner, and wait for it briefly. They may hold locks.</summary>
+    private async ValueTask RequireBackAsync(CancellationToken cancel)
+    {
+        Task attempt;
+        lock (gate)
+            attempt = probing = probing.IsCompleted ? Timing.QuietAsync(ProbeAsync()) : probing;
+        await attempt.WaitAsync(AnswerTime, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancel.ThrowIfCancellationRequested();
+        if (hasVanished)
+            throw Away(name, null);
+    }
+
+    private async Task ProbeAsync()
+    {
+        await PoolThread.Anew;
+        Place place = await TryBeginAsync(IsolationLevel.ReadCommitted, life).ConfigureAwait(false);
+        (hasVanished, awaySince) = (false, 0);
+        await place.RollbackAsync().ConfigureAwait(false);
     }
 
     private bool IsExpectedBack()

@@ -57,6 +57,9 @@ internal sealed class OwnerLinks
     /// <summary>A stream that is open and waits for a branch, or null.</summary>
     public BranchLink? TakeIdle()
     {
+        // A former primary that has lost its power has closed none of its streams.
+        if (primary is { } known && (options.AddressOf(replicaset) ?? known) != known)
+            return null;
         lock (gate)
         {
             while (idle.TryPop(out BranchLink? link))

@@ -40,6 +40,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, connection.ConnectionClosed);
         await using var socket = new PeerSocket(connection, Counters);
         Counters.Accepted.Add();
+        PgWire.VanishedClients.Watch(connection);
         greeting.Add(connection, connection.RemoteEndPoint, MostGreetings())?.Abort();
         try
         {

@@ -64,6 +64,21 @@ public sealed class PeerDoorTests : IAsyncLifetime
         Assert.Equal("slow", Word(await slow));
     }
 
+    /// <summary>Linux lists a keep-alive timer as 02, once all that was sent is acknowledged.</summary>
+    [Fact]
+    public async Task Both_ends_ask_a_silent_machine_for_a_sign_of_life()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs /proc");
+        await using PeerNetwork network = Network("Cookie1", "shop", Cluster);
+        await network.CallAsync(address, ".proc_echo", Arguments("a"), default);
+        string door = $"0100007F:{IPEndPoint.Parse(address).Port:X4}";
+
+        await Picodata.Peers.Poll.UntilAsync(
+            () => File.ReadLines("/proc/net/tcp").Concat(File.Exists("/proc/net/tcp6") ? File.ReadLines("/proc/net/tcp6") : [])
+                .Count(line => line.Contains(door) && line.Contains(" 02:")) >= 2,
+            "two keep-alive timers run", seconds: 20);
+    }
+
     [Fact]
     public async Task Silent_connections_displace_each_other_but_no_proved_peer()
     {
