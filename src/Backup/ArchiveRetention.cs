@@ -49,7 +49,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Lsn);
         foreach (string root in archives.Select(archive => ArchiveRun.RootOfParts(archive, own.Uuid)).Where(files.DirectoryExists))
-            RemoveLogsOfParts(root, archives, oldest);
+            RemoveLogsOfParts(root, archives, oldest, [.. backups.Select(backup => backup.Manifest!).Where(backup => backup.Lsn > oldest.Lsn)]);
     }
 
     /// <summary>Tells the backups whose commits the logs of all replicasets have kept.</summary>
@@ -62,7 +62,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
     }
 
     /// <summary>A replicaset without a part in the oldest backup keeps its whole log if it joined later, and nothing if it had left by then.</summary>
-    private void RemoveLogsOfParts(string root, IReadOnlyList<string> archives, BackupManifest oldest)
+    private void RemoveLogsOfParts(string root, IReadOnlyList<string> archives, BackupManifest oldest, BackupManifest[] later)
     {
         foreach (FileEntry entry in files.List(root))
         {
@@ -73,7 +73,9 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             // A backup without any parts tells nothing of a replicaset, unless it lists the instances and none of them has written its logs.
             bool isAbsent = oldest.Parts.Count > 0
                 || (oldest.Instances.Count > 0 && !index.Logs.Any(log => oldest.Instances.Any(instance => instance.Uuid == log.Instance)));
-            bool hasLeft = isAbsent && !oldest.IsPartial && index.Newest() is { } newest && index.EndOf(newest).Time < oldest.Moment;
+            // The oldest backup's time may be that of a wrong clock.
+            bool hasLeft = isAbsent && !oldest.IsPartial && later.All(backup => backup.PartOf(replicaset) is null)
+                && index.Newest() is { } newest && index.EndOf(newest).Time < later.Append(oldest).Min(backup => backup.Moment);
             if ((oldest.PartOf(replicaset)?.Lsn ?? (hasLeft ? index.End : null)) is { } neededAfter)
                 RemoveLogs(Path.Combine(root, entry.Name), index, neededAfter);
         }

@@ -9,6 +9,8 @@ namespace Picodata.Backup;
 internal sealed class LogWalk(
     IFileSystem files, PointInTime start, RecoveryTarget target, Action<string, long, long> progress, CancellationToken cancel)
 {
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     private readonly MarkTrail marks = new(start.Manifest, target);
 
     /// <summary>The time of the first transaction after the target.</summary>
@@ -40,7 +42,7 @@ internal sealed class LogWalk(
             progress("reading the archive", (place.Lsn - start.Place.Lsn) * 100 / Math.Max(1, end - start.Place.Lsn), 100);
         }
 
-        return start with { Place = place, Time = time };
+        return start with { Place = place, Time = time, LeftOut = [.. start.LeftOut, .. FindMisdated(place)] };
     }
 
     /// <summary>Returns the point of the whole cluster.</summary>
@@ -64,5 +66,29 @@ internal sealed class LogWalk(
             NeedsAllReplicasets = needsAllReplicasets,
         };
         return choice.Choose();
+    }
+
+    /// <summary>A commit that a wrong clock has dated ahead ends the walk, although commits from before the target follow it.</summary>
+    private IEnumerable<string> FindMisdated(LogPlace reached)
+    {
+        if (target.Time is not { } wanted || start.Archive.Newest() is not { } newest
+            || !(excluded - start.Archive.EndOf(newest).Time > ClockTolerance))
+        {
+            yield break;
+        }
+
+        using var cursor = new ArchiveCursor(files, start.Archive, reached);
+        long? last = null;
+        while (cursor.MoveNext(out _))
+        {
+            cancel.ThrowIfCancellationRequested();
+            last = cursor.Time <= wanted ? cursor.Place.Lsn : last;
+        }
+
+        if (last is not null)
+        {
+            yield return $"the commits after LSN {reached.Lsn}: a wrong clock has dated the first of them "
+                + $"{RecoveryTarget.Format(excluded!.Value)}. The last commit that is dated before the target is reached with --to-lsn {last}";
+        }
     }
 }

@@ -7,7 +7,10 @@ public sealed class ManualTime : TimeProvider
     private DateTimeOffset _now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <inheritdoc/>
-    public override DateTimeOffset GetUtcNow() => _now;
+    public override DateTimeOffset GetUtcNow() => _now + Error;
+
+    /// <summary>How far the wall clock is wrong. Timers and timestamps ignore it.</summary>
+    public TimeSpan Error { get; set; }
 
     /// <inheritdoc/>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

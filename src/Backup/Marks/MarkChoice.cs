@@ -190,7 +190,9 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         string count = all.Sum(log => log.Wanted).ToString(CultureInfo.InvariantCulture);
         string what = $"{count} commits of replicasets after the mark of {RecoveryTarget.Format(mark.Time)}";
         string later = next is null ? "" : $"; the next mark is at {RecoveryTarget.Format(next.Time)}, LSN {next.Home.Lsn}";
-        if (!IsNewest && Until - first <= Spacing)
+
+        // The clock of another replicaset may be behind the home's.
+        if (!IsNewest && Until - (first > mark.Time ? first : mark.Time) <= Spacing)
         {
             remarks.Add(
                 $"{what} and before {Target}: a sharded cluster is restored to a mark (a consistent point of all replicasets){later}");

@@ -7,11 +7,14 @@ namespace Picodata.Backup;
 /// <param name="Months">The same for calendar months.</param>
 public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int Months = 0)
 {
+    /// <summary>An unusually long gap between backups is distrusted until so many have followed it.</summary>
+    private const int BackupsToTrust = 7;
+
     public bool KeepsAll => Count == 0 && Days == 0 && Weeks == 0 && Months == 0;
 
     /// <summary>
     /// Returns the oldest backup whose archive stays, and the names of all that stay, with their parents. Ages count from the newest
-    /// backup if that is before <paramref name="now"/>. So neither a stopped schedule nor one wrong clock removes backups.
+    /// backup if that is before <paramref name="now"/>. So a stopped schedule removes no backups, nor does a clock that is wrong for a while.
     /// </summary>
     /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
     /// <param name="pinned">Names of backups that stay in any case.</param>
@@ -23,7 +26,7 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
         BackupManifest[] all = [.. backups.OrderByDescending(one => one.Place.Term).ThenByDescending(one => one.Lsn)
             .ThenByDescending(one => one.Name, StringComparer.Ordinal)];
         BackupManifest[] whole = [.. all.Where(one => !one.IsPartial)];
-        now = all[0].Moment < now ? all[0].Moment : now;
+        now = MomentsBeforeJumps(all).Append(all[0].Moment).Append(now).Min();
         int recent = Days == 0 ? 1 : Array.FindLastIndex(whole, one => (now - one.Moment).TotalDays < Days) + 2;
         BackupManifest oldest = (KeepsAll ? null : whole.Take(Math.Max(Count, recent)).LastOrDefault()) ?? all[^1];
         oldest = whole.SkipWhile(one => !ReferenceEquals(one, oldest)).FirstOrDefault(isContinued ?? (_ => true)) ?? oldest;
@@ -40,6 +43,14 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
         IEnumerable<BackupManifest> Firsts(int periods, Func<DateTimeOffset, long> periodOf) => whole
             .GroupBy(one => periodOf(one.Moment)).Where(period => periods > 0 && periodOf(now) - period.Key < periods)
             .Select(period => period.Last());
+    }
+
+    /// <summary>A clock that jumps ahead also dates the newest backups. Their only sign is a gap much longer than the one before.</summary>
+    private static IEnumerable<DateTimeOffset> MomentsBeforeJumps(BackupManifest[] newestFirst)
+    {
+        double DaysAfter(int older) => (newestFirst[older - 1].Moment - newestFirst[older].Moment).TotalDays;
+        return Enumerable.Range(1, Math.Clamp(newestFirst.Length - 2, 0, BackupsToTrust))
+            .Where(i => DaysAfter(i) > Math.Max(2, 4 * Math.Abs(DaysAfter(i + 1)))).Select(i => newestFirst[i].Moment);
     }
 
     /// <summary>The calendar begins on a Monday.</summary>

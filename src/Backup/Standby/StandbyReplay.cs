@@ -51,6 +51,14 @@ public sealed class StandbyReplay : IDisposable
         return until > Position.Time ? until : Position.Time;
     }
 
+    /// <summary>Why a delayed standby stays behind for much longer than its delay; null if it does not.</summary>
+    public string? WrongDate(RecoveryTarget limit, DateTimeOffset now) =>
+        Logs.Home.Ahead().FirstOrDefault(next => limit.Excludes(next.Place.Lsn, next.Time)) is { } first
+        && first.Time - now > TimeSpan.FromMinutes(10)
+            ? $"the source's commit with LSN {first.Place.Lsn} is dated {RecoveryTarget.Format(first.Time)}, which is in the future; "
+                + "check the clocks of both sites, and pass that commit with a delay of 0"
+            : null;
+
     /// <summary>Commits one step. Returns false if the archive has no further consistent point up to the limit.</summary>
     /// <param name="limit">Not a restore point's name (<see cref="StandbyTarget"/>).</param>
     public bool Advance(RecoveryTarget limit)

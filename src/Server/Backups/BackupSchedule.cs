@@ -50,7 +50,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
     /// <summary>Clocks of machines differ.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
-    private DateTimeOffset notBefore;
+    private (long Since, TimeSpan Length) pause;
     private bool isKnown;
     private int unproved;
     private long newest, failures, due;
@@ -74,7 +74,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
     public void Forget()
     {
         isKnown = false;
-        notBefore = default;
+        pause = default;
         unproved = 0;
         Volatile.Write(ref due, 0);
     }
@@ -89,7 +89,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
             return;
         }
 
-        if (now < notBefore)
+        if (pause.Length > TimeSpan.Zero && time.GetElapsedTime(pause.Since) < pause.Length)
         {
             return;
         }
@@ -113,10 +113,9 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
         {
             // the root of the schedule: whatever it was, it is told, counted and tried again
             Interlocked.Increment(ref failures);
-            TimeSpan pause = PauseAfterFailure(policy);
-            notBefore = time.GetUtcNow() + pause;
+            pause = (time.GetTimestamp(), PauseAfterFailure(policy));
             work.Tell(new AuditEvent("scheduled_backup_failed", AuditSeverity.High, "admin", "the scheduled backup FAILED") { Fields = [("error", failed.Message)] });
-            log.LogError("the scheduled backup FAILED, and will be tried again in {Minutes} minutes: {Reason}", Math.Round(pause.TotalMinutes), failed.Message);
+            log.LogError("the scheduled backup FAILED, and will be tried again in {Minutes} minutes: {Reason}", Math.Round(pause.Length.TotalMinutes), failed.Message);
         }
     }
 

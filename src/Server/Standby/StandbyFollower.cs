@@ -108,8 +108,10 @@ internal sealed class StandbyFollower(InstanceContext here, Database database, S
         DateTimeOffset now = Now;
         RecoveryTarget limit = settings.Delay > TimeSpan.Zero ? RecoveryTarget.AtTime(now - settings.Delay) : RecoveryTarget.Newest;
         bool isDone = Advance(current, limit);
-        state = state with { CurrentUntil = current.CurrentUntil() is var until && until < now ? until : now };
-        Report(isDone ? current.Obstacle() : null);
+        string? misdated = isDone && settings.Delay > TimeSpan.Zero ? current.WrongDate(limit, now) : null;
+        DateTimeOffset until = misdated is null ? current.CurrentUntil() : current.Position.Time;
+        state = state with { CurrentUntil = until < now ? until : now };
+        Report(misdated ?? (isDone ? current.Obstacle() : null));
         return !isDone ? TimeSpan.Zero
             : state.Problem is not null ? Retry
             : settings.Archives.Any(BackupPath.IsInBucket) ? BucketPoll : Poll;

@@ -28,6 +28,21 @@ public sealed class RetentionRuleTests
     }
 
     [Theory]
+    [InlineData(1, true)]
+    [InlineData(7, true)]
+    [InlineData(8, false)]
+    public void A_clock_that_jumps_ahead_ages_no_backups_for_a_while(int nights, bool stay)
+    {
+        var rule = new RetentionRule(0, Days: 3, Months: 2);
+        BackupManifest[] before = [.. Enumerable.Range(0, 60).Select(age => Nightly(Last.AddDays(-age)))];
+        BackupManifest[] after = [.. Enumerable.Range(1, nights).Select(night => Nightly(Last.AddYears(1).AddDays(night)))];
+
+        HashSet<string> kept = rule.Choose([.. before, .. after], [], after[^1].Moment).Kept;
+
+        Assert.Equal(stay, kept.IsSupersetOf(rule.Choose(before, [], Last).Kept));
+    }
+
+    [Theory]
     [InlineData("second", "absolute path")]
     [InlineData("/second?years=1", "invalid setting 'years=1'")]
     [InlineData("/second?keep=-1", "invalid setting 'keep=-1'")]

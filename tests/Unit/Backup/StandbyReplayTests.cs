@@ -28,6 +28,20 @@ public sealed class StandbyReplayTests : IAsyncLifetime
         await source.DisposeAsync();
     }
 
+    [Fact]
+    public async Task A_commit_that_is_dated_in_the_future_is_reported()
+    {
+        await BeginAsync();
+        DateTimeOffset now = source.Clock.GetUtcNow() + TimeSpan.FromMinutes(1);
+        source.Clock.Advance(TimeSpan.FromDays(365));
+        source.Name("with a wrong clock");
+        source.Ship();
+        replay.Renew();
+
+        Assert.Contains("in the future", replay.WrongDate(RecoveryTarget.AtTime(now), now));
+        Assert.Null(replay.WrongDate(RecoveryTarget.AtTime(now), source.Clock.GetUtcNow()));
+    }
+
     [Theory]
     [InlineData("/archive", false)]
     [InlineData("/archive", true)]

@@ -79,6 +79,19 @@ public sealed class BackupScheduleTests : IScheduledBackups
 
     /// <summary>A clock was wrong for a while, here or on the machine that was primary then.</summary>
     [Fact]
+    public async Task A_failure_while_the_clock_was_ahead_stops_nothing()
+    {
+        shelf.Add(time.GetUtcNow());
+        BackupSchedule schedule = Begin();
+        (time.Error, cannotBeMade) = (TimeSpan.FromDays(365), true);
+        Assert.Single(await PassAsync(schedule, TimeSpan.FromMinutes(1)));
+
+        (time.Error, cannotBeMade) = (TimeSpan.Zero, false);
+
+        Assert.Equal(["make 01 02:00", "prove", "prune 7"], await PassAsync(schedule, TimeSpan.FromHours(3)));
+    }
+
+    [Fact]
     public async Task A_backup_dated_in_the_future_stops_nothing()
     {
         shelf.Add(time.GetUtcNow());
