@@ -84,10 +84,13 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
             State stored = Read(id);
             (state.Definition, state.Left, state.Version) = (stored.Definition, 0, ++lastVersion);
-            if (stored.HasValue && !stored.Definition.HasReached(state.HasValue ? state.Value : null, stored.Value))
+            if (stored.Logged != state.Logged && stored.HasValue
+                && !stored.Definition.HasReached(state.HasValue ? state.Value : null, stored.Value))
             {
                 (state.HasValue, state.Value, state.IsUncalled) = (true, stored.Value, false);
             }
+
+            state.Logged = stored.Logged;
         }
     }
 
@@ -154,11 +157,8 @@ internal sealed unsafe class SequenceTable(Engine engine)
         }
 
         nint data = engine.Catalog.FindById(SystemSpaces.SequenceData, id);
-        return new State(SequenceDefinition.Read(RowArena.Span(definition)))
-        {
-            HasValue = data != 0,
-            Value = data == 0 ? 0 : SequenceDefinition.ReadValue(RowArena.Span(data)),
-        };
+        long? logged = data == 0 ? null : SequenceDefinition.ReadValue(RowArena.Span(data));
+        return new State(SequenceDefinition.Read(RowArena.Span(definition))) { HasValue = data != 0, Value = logged ?? 0, Logged = logged };
     }
 
     private void Log(uint id, long value)
@@ -167,6 +167,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
         try
         {
             engine.CommitRow(SystemSpaces.SequenceData, SequenceDefinition.DataRow(id, value));
+            states[id].Logged = value;
         }
         finally
         {
@@ -185,6 +186,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
         /// <summary>The value is the one before that which setval has named. The files do not tell this.</summary>
         public bool IsUncalled { get; set; }
+
+        /// <summary>The value of its row, when that was last read or written here.</summary>
+        public long? Logged { get; set; }
 
         /// <summary>Values that may be given out before a row must be logged.</summary>
         public int Left { get; set; }

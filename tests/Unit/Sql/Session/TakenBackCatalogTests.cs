@@ -17,7 +17,7 @@ public sealed class TakenBackCatalogTests
     [Theory]
     [InlineData("grant select on t to ann", "select has_table_privilege('ann', 't', 'select')::int", "(0)")]
     [InlineData("create or replace function f() returns int language sql as 'select 2'", "select f()", "(1)")]
-    [InlineData("alter sequence t_id_seq increment 1000", "select (nextval('t_id_seq') between 6 and 100)::int", "(1)")]
+    [InlineData("alter sequence t_id_seq increment 1000", "select nextval('t_id_seq')", "(6)")]
     [InlineData("alter sequence t_id_seq restart", "select (nextval('t_id_seq') > 5)::int", "(1)")]
     public async Task The_old_definition_holds_again(string change, string probe, string afterwards)
     {
