@@ -18,10 +18,13 @@ public static class VanishedClients
     private const int UserTimeout = 18, Unanswered = 90_000;
 
     /// <summary>Does nothing for a connection without a TCP socket.</summary>
-    public static void Watch(ConnectionContext connection) => Watch(connection.Features.Get<IConnectionSocketFeature>()?.Socket);
+    public static void Watch(ConnectionContext connection) =>
+        Watch(connection.Features.Get<IConnectionSocketFeature>()?.Socket, limitsSending: true);
 
-    /// <inheritdoc cref="Watch(ConnectionContext)"/>
-    public static void Watch(Socket? socket)
+    /// <summary>For a socket that this instance has connected. A session that waits for a lock may not read it for long.</summary>
+    public static void WatchOutgoing(Socket socket) => Watch(socket, limitsSending: false);
+
+    private static void Watch(Socket? socket, bool limitsSending)
     {
         if (socket is not { ProtocolType: ProtocolType.Tcp })
         {
@@ -34,7 +37,7 @@ public static class VanishedClients
             Lower(socket, SocketOptionName.TcpKeepAliveTime, Silence);
             Lower(socket, SocketOptionName.TcpKeepAliveInterval, Between);
             Lower(socket, SocketOptionName.TcpKeepAliveRetryCount, Questions);
-            if (OperatingSystem.IsLinux())
+            if (limitsSending && OperatingSystem.IsLinux())
             {
                 socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes(Unanswered));
             }

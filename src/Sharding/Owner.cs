@@ -26,10 +26,12 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
     private volatile Task answering = Task.CompletedTask;
     private Task fencing = Task.CompletedTask, probing = Task.CompletedTask;
 
-    /// <summary>It has stayed away, and an attempt to reach it takes long, as when its machine has lost its power.</summary>
-    private volatile bool hasVanished;
+    /// <summary>When an attempt to reach it last failed slowly, as when its machine has lost its power; 0 after any other end.</summary>
+    private long vanishedAt;
 
     public string Name => name;
+
+    private bool HasVanished => Volatile.Read(ref vanishedAt) is not 0 and var at && time.GetElapsedTime(at) < BranchWire.Silence * 2;
 
     /// <summary>Completes when no call that <see cref="FallSilent"/> was told of is on its way. It never fails.</summary>
     public Task Answering => answering;
@@ -54,7 +56,7 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
                     hint: $"`picodata settle {name}` fills them from a backup, or gives them up");
             }
 
-            await (hasVanished ? RequireBackAsync(cancel) : default).ConfigureAwait(false);
+            await (HasVanished ? RequireBackAsync(cancel) : default).ConfigureAwait(false);
             long began = time.GetTimestamp();
             try
             {
@@ -66,7 +68,7 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
             {
                 if (!IsExpectedBack())
                 {
-                    hasVanished = time.GetElapsedTime(began) > RetryPause;
+                    NoteFailure(began);
                     throw;
                 }
 
@@ -84,17 +86,28 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
             attempt = probing = probing.IsCompleted ? Timing.QuietAsync(ProbeAsync()) : probing;
         await attempt.WaitAsync(AnswerTime, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
-        if (hasVanished)
+        if (HasVanished)
             throw Away(name, null);
     }
 
     private async Task ProbeAsync()
     {
         await PoolThread.Anew;
-        Place place = await TryBeginAsync(IsolationLevel.ReadCommitted, life).ConfigureAwait(false);
-        (hasVanished, awaySince) = (false, 0);
-        await place.RollbackAsync().ConfigureAwait(false);
+        long began = time.GetTimestamp();
+        try
+        {
+            Place place = await TryBeginAsync(IsolationLevel.ReadCommitted, life).ConfigureAwait(false);
+            Volatile.Write(ref vanishedAt, 0);
+            await place.RollbackAsync().ConfigureAwait(false);
+        }
+        catch (DbException)
+        {
+            NoteFailure(began);
+        }
     }
+
+    private void NoteFailure(long began) =>
+        Volatile.Write(ref vanishedAt, time.GetElapsedTime(began) > RetryPause ? time.GetTimestamp() : 0);
 
     private bool IsExpectedBack()
     {

@@ -120,7 +120,7 @@ internal sealed class PolledStream : SocketLikeStream, IPolledSocket
                 // the socket is writable when that has ended
             }
 
-            PgWire.VanishedClients.Watch(stream.socket);
+            PgWire.VanishedClients.WatchOutgoing(stream.socket);
             stream.writable.Take();
             SocketPoll.Shared.Add(stream.number, stream, (int)stream.socket.SafeHandle.DangerousGetHandle());
             await stream.TakeAsync(stream.writable, cancel).ConfigureAwait(false);

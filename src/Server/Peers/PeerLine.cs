@@ -134,7 +134,7 @@ internal sealed class PeerLine : IAsyncDisposable
         try
         {
             await socket.ConnectAsync(host, port, cancel).ConfigureAwait(false);
-            PgWire.VanishedClients.Watch(socket);
+            PgWire.VanishedClients.WatchOutgoing(socket);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
