@@ -48,8 +48,9 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             return;
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Lsn);
+        BackupManifest[] later = [.. backups.Select(backup => backup.Manifest!).Where(backup => backup.Lsn > oldest.Lsn)];
         foreach (string root in archives.Select(archive => ArchiveRun.RootOfParts(archive, own.Uuid)).Where(files.DirectoryExists))
-            RemoveLogsOfParts(root, archives, oldest, [.. backups.Select(backup => backup.Manifest!).Where(backup => backup.Lsn > oldest.Lsn)]);
+            RemoveLogsOfParts(root, archives, oldest, later);
     }
 
     /// <summary>Tells the backups whose commits the logs of all replicasets have kept.</summary>

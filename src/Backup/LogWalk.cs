@@ -42,7 +42,7 @@ internal sealed class LogWalk(
             progress("reading the archive", (place.Lsn - start.Place.Lsn) * 100 / Math.Max(1, end - start.Place.Lsn), 100);
         }
 
-        return start with { Place = place, Time = time, LeftOut = [.. start.LeftOut, .. FindMisdated(place)] };
+        return start with { Place = place, Time = time, LeftOut = [.. start.LeftOut, .. FindMisdated(place, time)] };
     }
 
     /// <summary>Returns the point of the whole cluster.</summary>
@@ -69,7 +69,7 @@ internal sealed class LogWalk(
     }
 
     /// <summary>A commit that a wrong clock has dated ahead ends the walk, although commits from before the target follow it.</summary>
-    private IEnumerable<string> FindMisdated(LogPlace reached)
+    private IEnumerable<string> FindMisdated(LogPlace reached, DateTimeOffset reachedTime)
     {
         if (target.Time is not { } wanted || start.Archive.Newest() is not { } newest
             || !(excluded - start.Archive.EndOf(newest).Time > ClockTolerance))
@@ -82,13 +82,14 @@ internal sealed class LogWalk(
         while (cursor.MoveNext(out _))
         {
             cancel.ThrowIfCancellationRequested();
-            last = cursor.Time <= wanted ? cursor.Place.Lsn : last;
+            last = cursor.Time >= reachedTime && cursor.Time <= wanted ? cursor.Place.Lsn : last;
         }
 
         if (last is not null)
         {
-            yield return $"the commits after LSN {reached.Lsn}: a wrong clock has dated the first of them "
-                + $"{RecoveryTarget.Format(excluded!.Value)}. The last commit that is dated before the target is reached with --to-lsn {last}";
+            yield return $"the commits after LSN {reached.Lsn}: the first is dated {RecoveryTarget.Format(excluded!.Value)}, but those "
+                + $"up to LSN {last} include some from before the target, so a clock was wrong. "
+                + "Choose a point with `backup log` and --to-lsn";
         }
     }
 }

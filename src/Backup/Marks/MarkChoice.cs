@@ -41,7 +41,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         ClusterMark? next = leftOut.Count == 0 && trail.Beyond is [{ Absent.Count: 0 } first, ..] && Lacking(first) is null ? first : null;
         bool takesNext = Target.IsRestorePoint && mark.Home.Lsn < Target.Position && next?.Time - Until < Spacing;
         PointInTime point = takesNext ? PointAt(next!) : Approach(mark, next);
-        return point with { Remarks = [.. home.Remarks, .. logs.Damage, .. remarks], LeftOut = leftOut };
+        return point with { Remarks = [.. home.Remarks, .. logs.Damage, .. remarks], LeftOut = [.. home.LeftOut, .. leftOut] };
     }
 
     /// <summary>The last mark that the archives reach, and the last such mark that leaves out no replicaset.</summary>

@@ -15,7 +15,8 @@ internal sealed class StartingBackups(IFileSystem files, ArchiveIndex home, Reco
     {
         // A backup that a wrong clock has dated back may have rows from after a time that is asked for.
         (string Directory, BackupManifest Manifest)[] early = [.. all.Where(backup => target.MayBeginWith(backup.Manifest))
-            .OrderBy(backup => backup.Manifest.IsPartial).ThenByDescending(backup => target.Time is null ? default : backup.Manifest.Moment)];
+            .OrderBy(backup => backup.Manifest.IsPartial)
+            .ThenByDescending(backup => target.Time is null ? default : backup.Manifest.Moment)];
         return early is [var newest, var older, ..] && MayHoldExcluded(newest.Manifest)
             && home.Follow(older.Manifest.Place).Place.Lsn >= newest.Manifest.Lsn
                 ? [older, newest, .. early[2..]]

@@ -14,7 +14,8 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
 
     /// <summary>
     /// Returns the oldest backup whose archive stays, and the names of all that stay, with their parents. Ages count from the newest
-    /// backup if that is before <paramref name="now"/>. So a stopped schedule removes no backups, nor does a clock that is wrong for a while.
+    /// backup if that is before <paramref name="now"/>. So a stopped schedule removes no backups,
+    /// nor does a clock that is wrong for a while.
     /// </summary>
     /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
     /// <param name="pinned">Names of backups that stay in any case.</param>

@@ -40,9 +40,26 @@ public sealed class WrongClockTests
         history.Put((1, 14));
         history.Ship();
 
-        Assert.EndsWith($"--to-lsn {wanted.LastLsn}", Assert.Single(history.Find(RecoveryTarget.AtTime(wanted.Time)).LeftOut));
+        Assert.Contains($"up to LSN {wanted.LastLsn} ", Assert.Single(history.Find(RecoveryTarget.AtTime(wanted.Time)).LeftOut));
         Assert.Empty(history.Find(RecoveryTarget.AtTime(before.Time)).LeftOut);
         await history.CheckAsync(RecoveryTarget.AtLsn(wanted.LastLsn), wanted);
+    }
+
+    [Fact]
+    public async Task A_clock_that_goes_back_after_the_target_changes_nothing()
+    {
+        await using ArchivedHistory history = await BeginAsync();
+        history.Put((1, 11));
+        Moment wanted = history.Moments[^1];
+        history.Clock.Advance(TimeSpan.FromMinutes(1));
+        history.Drop();
+        history.Clock.Advance(TimeSpan.FromMinutes(-30));
+        history.Create();
+        history.Ship();
+        history.Clock.Advance(TimeSpan.FromHours(1));
+
+        Assert.Empty(history.Find(RecoveryTarget.AtTime(wanted.Time)).LeftOut);
+        await history.CheckAsync(RecoveryTarget.AtTime(wanted.Time), wanted);
     }
 
     private static async Task<ArchivedHistory> BeginAsync()

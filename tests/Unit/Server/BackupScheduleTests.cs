@@ -77,7 +77,6 @@ public sealed class BackupScheduleTests : IScheduledBackups
         Assert.Equal(["make 03 02:00", "prove", "make 03 02:05", "prove"], await PassAsync(schedule, TimeSpan.FromMinutes(70)));
     }
 
-    /// <summary>A clock was wrong for a while, here or on the machine that was primary then.</summary>
     [Fact]
     public async Task A_failure_while_the_clock_was_ahead_stops_nothing()
     {
@@ -91,6 +90,7 @@ public sealed class BackupScheduleTests : IScheduledBackups
         Assert.Equal(["make 01 02:00", "prove", "prune 7"], await PassAsync(schedule, TimeSpan.FromHours(3)));
     }
 
+    /// <summary>A clock was wrong for a while, here or on the machine that was primary then.</summary>
     [Fact]
     public async Task A_backup_dated_in_the_future_stops_nothing()
     {
