@@ -139,7 +139,7 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
         global.Clear();
     }
 
-    /// <summary>G1: sharded rows rely on maps and types, and a definition may discard them. So no asynchronous failover may lose these.</summary>
+    /// <summary>G1: sharded rows rely on maps and definitions, so no asynchronous failover may lose these.</summary>
     private Task WaitForReplicasAsync(long lsn, CancellationToken cancel) => options.IsAsync ? primary.WaitReliedOnAsync(lsn, cancel) : Task.CompletedTask;
 
     /// <summary>Gives the LSN of the image.</summary>

@@ -246,10 +246,10 @@ public sealed partial class ReplicationNode
             database.RefuseSharedWrites(HandingOver);
 
             // The hand-over may have ended, and allowed writes, since the look above.
-            if (!HandsOver)
-                SetWritable(present);
+            if (HandsOver)
+                return;
         }
-        else if (IsCutOff)
+        if (IsCutOff)
         {
             database.RefuseSharedWrites(CutOff);
         }

@@ -27,7 +27,7 @@ public sealed partial class Database
     /// <summary>LSN of the newest commit that is applied in memory; not necessarily durable.</summary>
     public long AppliedLsn => Engine.AppliedLsn;
 
-    /// <summary>Grows whenever commits are taken back. <see cref="AppliedLsn"/> then falls, so a wait for it would miss their loss.</summary>
+    /// <summary>Grows whenever commits are taken back, which a later wait for <see cref="AppliedLsn"/> would miss.</summary>
     public long Generation => Engine.Generation;
 
     /// <summary>Bytes of rows and indexes in use, of <see cref="StorageOptions.MemtxMemory"/>.</summary>

@@ -104,7 +104,8 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task following = node.FollowGlobalAsync(Follower(), home, ending.Token);
-        for (Task next = here.Changes.Next; !following.IsCompleted && (member.HomePrimaryAddress() ?? home) == home; next = here.Changes.Next)
+        bool GoesOn() => !following.IsCompleted && (member.HomePrimaryAddress() ?? home) == home;
+        for (Task next = here.Changes.Next; GoesOn(); next = here.Changes.Next)
         {
             await Task.WhenAny(next, following);
         }

@@ -13,7 +13,7 @@ internal sealed unsafe partial class Engine
     private long foreignCatalogChanges;
     private byte[]? news;
 
-    /// <summary>Rows of system tables that others than transactions of this instance have changed, or that were taken back, so far.</summary>
+    /// <summary>Counts the changes of the catalog that came from elsewhere, and those that were taken back.</summary>
     internal long ForeignCatalogChanges => Volatile.Read(ref foreignCatalogChanges);
 
     /// <summary>See <see cref="Database.ListenToNews"/>. Set under the gate.</summary>
@@ -162,7 +162,8 @@ internal sealed unsafe partial class Engine
             throw new RowApplyException("rows that the replicaset shares", $"a row of replica-local table {space.Id} (\"{space.Def.Name}\")");
         }
 
-        if (!(space.Id == SystemSpaces.Schema && TakeNews(row.Tuple.Span)) && IsOfCatalog(space, row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span))
+        bool isNews = space.Id == SystemSpaces.Schema && TakeNews(row.Tuple.Span);
+        if (!isNews && IsOfCatalog(space, row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span))
         {
             Volatile.Write(ref foreignCatalogChanges, foreignCatalogChanges + 1);
         }

@@ -75,7 +75,8 @@ public sealed class RentedRoundTests : IAsyncLifetime
     [InlineData("do $$ begin insert into t values (2, 0); exception when unique_violation then null; end $$")]
     [InlineData("do $$ begin update t set n = 1 / (n - 7) where id = 1; exception when division_by_zero then null; end $$",
         "update t set n = 7 where id = 1")]
-    public async Task An_error_is_not_reported_or_caught_before_its_cause_is_durable(string sql, string cause = "insert into t values (2, 0)")
+    public async Task An_error_is_not_reported_or_caught_before_its_cause_is_durable(
+        string sql, string cause = "insert into t values (2, 0)")
     {
         // Nothing of the set-up is left to be written after this, so the fault hits the cause below.
         Assert.NotNull((await RunAsync("insert into t values (3, 0)", new OpenTicket())).Answer);
