@@ -32,7 +32,7 @@ internal sealed class RoutineHost(
 
     public bool HasCursor(string name) => portals.Contains(name);
 
-    public void PinCursor(string name, bool isPinned) => portals.TryFind(name)?.IsPinned = isPinned;
+    public void PinCursor(string name, bool isPinned) => portals.TryFind(name)?.Parts?.IsPinned = isPinned;
 
     public bool Admit(StoredFunction function, bool asksRight)
     {

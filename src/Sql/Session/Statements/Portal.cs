@@ -10,7 +10,11 @@ internal enum PortalState { New, Running, Done }
 /// <summary>What a cursor keeps beside its rows.</summary>
 /// <param name="Fetched">Null when the rows are kept as the client gets them.</param>
 /// <param name="Failure">The error of the row after the last kept one. It is raised when the cursor gets there.</param>
-internal sealed record CursorParts(CursorKeys Keys, FetchedColumns? Fetched, DbException? Failure);
+internal sealed record CursorParts(CursorKeys Keys, FetchedColumns? Fetched, DbException? Failure)
+{
+    /// <summary>A FOR loop reads the cursor, so the COMMIT and ROLLBACK of the loop's body leave it open.</summary>
+    public bool IsPinned { get; set; }
+}
 
 /// <summary>A bound statement that gives its rows in steps; also a cursor of DECLARE.</summary>
 internal sealed class Portal(string name, PreparedStatement statement, Datum[] parameters, IReadOnlyList<short> formats) : IPortal
@@ -62,8 +66,7 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
 
     public bool IsHold { get; init; }
 
-    /// <summary>A FOR loop reads it, so the COMMIT and ROLLBACK of the loop's body leave it open.</summary>
-    public bool IsPinned { get; set; }
+    public bool IsPinned => Parts is { IsPinned: true };
 
     public bool IsBinary { get; init; }
 
