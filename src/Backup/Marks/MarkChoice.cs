@@ -191,7 +191,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         string what = $"{count} commits of replicasets after the mark of {RecoveryTarget.Format(mark.Time)}";
         string later = next is null ? "" : $"; the next mark is at {RecoveryTarget.Format(next.Time)}, LSN {next.Home.Lsn}";
 
-        // The clock of another replicaset may be behind the home's.
+        // A slow clock at another replicaset can date a commit earlier than the mark that it follows.
         if (!IsNewest && Until - (first > mark.Time ? first : mark.Time) <= Spacing)
         {
             remarks.Add(

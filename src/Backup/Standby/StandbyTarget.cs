@@ -60,7 +60,9 @@ public sealed class StandbyTarget
             : Limit.Time ?? home.Ahead().FirstOrDefault(next => next.Place.Lsn >= Limit.Position)?.Time;
         FollowedLog[] logs = [.. replay.Logs.At(replay.Position)];
         DateTimeOffset? first = logs.Min(log => log.Ahead().FirstOrDefault(next => next.IsChange)?.Time);
-        first = first < replay.Position.Time ? replay.Position.Time : first; // another replicaset's clock may be behind the home's
+
+        // A slow clock at another replicaset can date a commit earlier than the position that it follows.
+        first = first < replay.Position.Time ? replay.Position.Time : first;
         bool isExact = logs.Length == 1 && home.Ahead().Take(1).Any(next => Limit.Excludes(next.Place.Lsn, next.Time));
         string? reason = isExact ? null
             : replay.Obstacle() is { } obstacle ? obstacle
