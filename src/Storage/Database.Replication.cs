@@ -74,6 +74,19 @@ public sealed partial class Database
         await (pipeline.ReplicaWait?.Invoke(cancel) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Waits until no failover can lose what the caller has read of the newest state. Throws 40001 when a commit was taken back meanwhile.
+    /// </summary>
+    /// <param name="generation">The <see cref="Generation"/> before the reading began.</param>
+    public async ValueTask ConfirmReadAsync(long generation, CancellationToken cancel)
+    {
+        await WaitReplicatedAsync(AppliedLsn, cancel).ConfigureAwait(false);
+        if (Generation != generation)
+        {
+            throw new DbException(SqlStates.SerializationFailure, "commits were rolled back because the log could not be written");
+        }
+    }
+
     /// <summary>All who wait for commits made so far that are not acknowledged get 40003: whether these survive is for others to decide.</summary>
     public void FailUnacknowledged(string reason) => pipeline.FailUnacknowledged(new DbException(
         SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "check whether its changes are present before you run it again"));

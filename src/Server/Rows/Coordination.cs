@@ -72,13 +72,15 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     /// <summary>Where rows may be, as is acknowledged.</summary>
     public async ValueTask<Holdings> LookAsync(CancellationToken cancel)
     {
+        long generation = database.Generation;
         IReadOnlyCollection<string> holders = Coordinator.OwnersIn(database, coordinator.Home);
         IReadOnlyList<SpreadTable> tables = Tables;
-        var holdings = new Holdings(holders, [.. tables.Select(table => table.Tier).Distinct(StringComparer.Ordinal)])
+        IEnumerable<string> tiers = tables.Where(table => table.Replicaset is null).Select(table => table.Tier);
+        var holdings = new Holdings(holders, [.. tiers.Distinct(StringComparer.Ordinal)])
         {
             Placements = [.. tables.Select(table => table.Replicaset).OfType<string>().Distinct(StringComparer.Ordinal)],
         };
-        await database.WaitDurableAsync(database.AppliedLsn, cancel);
+        await database.ConfirmReadAsync(generation, cancel);
         return holdings;
     }
 

@@ -107,8 +107,9 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
     {
         (List<OwnerDoubts> heard, List<DbException> silent) =
             await calls.AskAsync(survivors().Where(name => name != lost), expelled, cancel).ConfigureAwait(false);
+        long generation = coordinator.Database.Generation;
         heard.Add(OwnerDoubts.OfHome(coordinator.Home, coordinator.Database));
-        await coordinator.Database.WaitDurableAsync(coordinator.Database.AppliedLsn, cancel).ConfigureAwait(false);
+        await coordinator.Database.ConfirmReadAsync(generation, cancel).ConfigureAwait(false);
         return (heard, silent);
     }
 }

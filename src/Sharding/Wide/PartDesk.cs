@@ -58,6 +58,7 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
             throw new PeerException(PeerFailure.Refused, $"it does not know yet that {expelled} is expelled");
         }
 
+        long generation = Reign.Database.Generation;
         OwnerDoubts doubts;
         lock (Reign.Commits.Turn)
         {
@@ -65,7 +66,7 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
         }
 
         // This waits for the lease too: a primary that may have been deposed does not know all parts.
-        await Reign.Database.WaitDurableAsync(Reign.Database.AppliedLsn, work.Life).ConfigureAwait(false);
+        await Reign.Database.ConfirmReadAsync(generation, work.Life).ConfigureAwait(false);
         return doubts.Encode();
     }
 }

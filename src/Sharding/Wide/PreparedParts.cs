@@ -211,10 +211,8 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
 
         long generation = Database.Generation;
         Undo(id, isSettled: true);
-        await Database.WaitReplicatedAsync(Database.AppliedLsn, work.Life).ConfigureAwait(false);
-        return Database.Generation == generation
-            ? true
-            : throw new DbException(SqlStates.SerializationFailure, "commits were rolled back because the log could not be written");
+        await Database.ConfirmReadAsync(generation, work.Life).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>Frees all locks: another instance is the primary now.</summary>

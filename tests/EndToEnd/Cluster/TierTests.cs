@@ -138,6 +138,22 @@ public sealed class TierTests : IDisposable
         await RefusedAsync(home, "CREATE TABLE t (id INT PRIMARY KEY) DISTRIBUTED BY (id) IN TIER hot", "doesn't contain at least one instance");
     }
 
+    [Fact]
+    public async Task A_tier_whose_tables_are_placed_elsewhere_can_be_retired()
+    {
+        InstanceProcess home = await StartAsync("i1", "default");
+        await StartAsync("i2", "cold");
+        await ScenarioCluster.WaitAsync(home, "SELECT count(*) FROM _pico_bucket", "2");
+        await home.ScalarAsync("CREATE SCHEMA s; CREATE TABLE s.t (id INT PRIMARY KEY) DISTRIBUTED BY (id) IN TIER cold");
+        await home.ScalarAsync("INSERT INTO s.t SELECT generate_series(1, 100)");
+
+        await home.ScalarAsync("ALTER SCHEMA s SET REPLICASET default_1");
+
+        await ScenarioCluster.WaitAsync(home, "SELECT count(*) FROM _pico_property WHERE key = 'rows_at:cold_1'", "0");
+        await ExpelAsync(home, "cold_1_1", 0);
+        Assert.Equal(100L, await home.ScalarAsync("SELECT count(*) FROM s.t"));
+    }
+
     /// <summary>A tier's buckets are shared out over its own replicasets, and one that was drained may leave.</summary>
     [Fact]
     [Trait("speed", "long")]
