@@ -159,7 +159,7 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
                 return;
             isRestoring = true;
         }
-        _ = RestoreAsync();
+        _ = Supervision.RunAsync($"reaching replicaset {name}", RestoreAsync, time, environment.Log, life);
     }
 
     /// <summary>Completes when the owner is not in doubt. 08006 when the fence that is due fails.</summary>

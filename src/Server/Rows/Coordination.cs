@@ -106,7 +106,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         mover = new BucketMover(this, plan, time, log);
         moving = Task.Run(() => mover.RunAsync(ending.Token));
         marking = Task.Run(() => coordinator.Marks.RunAsync(ending.Token));
-        sweeping = Task.Run(() => Strays.RunAsync(ending.Token));
+        sweeping = Task.Run(
+            () => Supervision.RunAsync("deleting old rows", () => Strays.RunAsync(ending.Token), time, log, ending.Token));
     }
 
     public async ValueTask DisposeAsync()

@@ -23,15 +23,27 @@ internal sealed class CutBorrower(PartWire wire, TimeSpan life)
         do
         {
             readers = queue.Take();
-            MsgPackWriter arguments = PartWire.Begin(PartCall.LendCut, 3);
-            arguments.WriteTexts([.. readers.SelectMany(reader => reader.Owners).Distinct()]);
-            arguments.WriteTexts([.. readers.SelectMany(reader => reader.Deciders).Distinct()]);
-            arguments.WriteInt64((long)life.TotalMicroseconds);
-            BorrowedCut? cut = await wire.CallAsync(PartNote.Home, arguments).ConfigureAwait(false) is { } answer
-                ? new BorrowedCut(wire, answer.Span, readers.Count)
-                : null;
-            readers.ForEach(reader => reader.Give(cut?.Share()));
+            try
+            {
+                await LendAsync(readers).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                readers.ForEach(reader => reader.Answer.TrySetException(failure));
+            }
         }
         while (!queue.TryFinish(readers));
+    }
+
+    private async Task LendAsync(List<CutReader> readers)
+    {
+        MsgPackWriter arguments = PartWire.Begin(PartCall.LendCut, 3);
+        arguments.WriteTexts([.. readers.SelectMany(reader => reader.Owners).Distinct()]);
+        arguments.WriteTexts([.. readers.SelectMany(reader => reader.Deciders).Distinct()]);
+        arguments.WriteInt64((long)life.TotalMicroseconds);
+        BorrowedCut? cut = await wire.CallAsync(PartNote.Home, arguments).ConfigureAwait(false) is { } answer
+            ? new BorrowedCut(wire, answer.Span, readers.Count)
+            : null;
+        readers.ForEach(reader => reader.Give(cut?.Share()));
     }
 }

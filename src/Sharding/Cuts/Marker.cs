@@ -92,9 +92,9 @@ public sealed class Marker
             cutTime = TimeSpan.Zero;
             return MayNeedMarks ? await MarkInTurnAsync().ConfigureAwait(false) : null;
         }
-        catch (DbException failure)
+        catch (Exception failure) when (failure is DbException || !life.IsCancellationRequested)
         {
-            environment.Log.LogDebug("no mark was taken: {Reason}", failure.Message);
+            environment.Log.Log(failure is DbException ? LogLevel.Debug : LogLevel.Error, "no mark was taken: {Reason}", failure.Message);
             backlog.Fail(Time.GetUtcNow(), failure.Message);
             return null;
         }

@@ -40,9 +40,10 @@ internal sealed class LeaseClient : IAsyncDisposable
                 await (peers.AreAllUpgraded() && peers.HomeAddress() is { } address ? TalkAsync(address, opening) : Task.CompletedTask)
                     .ConfigureAwait(false);
             }
-            catch (Exception ended) when (PeerException.IsLoss(ended))
+            catch (Exception ended)
             {
-                log.LogDebug("cannot get a lease from the home replicaset: {Reason}", ended.Message);
+                LogLevel level = PeerException.IsLoss(ended) ? LogLevel.Debug : LogLevel.Error;
+                log.Log(level, "cannot get a lease from the home replicaset: {Reason}", ended.Message);
             }
 
             // Statements go on while the home is looked for.

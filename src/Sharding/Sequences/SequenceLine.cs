@@ -72,10 +72,11 @@ internal sealed class SequenceLine : IAsyncDisposable
             {
                 return peers.HomeAddress() is { } address ? await ExchangeAsync(address, batch, limit.Token).ConfigureAwait(false) : null;
             }
-            catch (Exception lost) when (PeerException.IsLoss(lost))
+            catch (Exception lost)
             {
+                // The home runs the statements that get no values.
                 await CloseAsync().ConfigureAwait(false);
-                if (isNew)
+                if (isNew || !PeerException.IsLoss(lost))
                 {
                     break;
                 }

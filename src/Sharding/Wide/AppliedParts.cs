@@ -59,7 +59,7 @@ internal sealed class AppliedParts
     {
         if (!deciders.IsEmpty && Interlocked.Exchange(ref isSweeping, 1) == 0)
         {
-            _ = work.Begin(SweepAsync);
+            _ = work.Begin(() => Supervision.RunAsync("removing the records of applied parts", SweepAsync, wire.Time, log, work.Life));
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
         if (!isWatching)
         {
             isWatching = true;
-            _ = work.Begin(WatchAsync);
+            _ = work.Begin(() => Supervision.RunAsync("resolving prepared transactions", WatchAsync, reign.Time, log, work.Life));
         }
     }
 
