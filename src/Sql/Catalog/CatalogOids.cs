@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 /// on every instance.
 ///
 /// 1. Below 16384: PostgreSQL's own numbers for its types, catalogs and functions.
-/// 2. Table of space s: 16384 + s * 256; its index i: that + 1 + i. Space ids stay below 2^23 (checked: larger ones are folded).
+/// 2. Table of space s: 16384 + s * 256; its index i: that + 1 + i. Larger ids are folded, and SpaceIds skips those that would collide.
 /// 3. From 2^31: row types of tables (table oid + 2^31).
 /// 4. Sequence q: 16384 + 2^30 + q; view v: 16384 + 2^30 + 2^24 + v; routine r: 16384 + 2^30 + 2^25 + r;
 ///    constraint c of a table: those of indexes are the index's oid + 3 * 2^28; checks: table oid + 3 * 2^28 + 200 + place; foreign keys: table oid + 2^29 + id.
@@ -18,6 +18,8 @@ public static class CatalogOids
 
     /// <summary>The first oid that is not PostgreSQL's.</summary>
     public const uint FirstUser = 16384;
+
+    public const int HighestProcessId = 0xFFFFFFF;
 
     public static uint Table(uint spaceId) => FirstUser + ((spaceId & 0x3FFFFF) << 8);
 
@@ -39,7 +41,7 @@ public static class CatalogOids
     public static uint Extension(uint number) => FirstUser + (1u << 30) + (14u << 24) + number;
 
     /// <summary>The schema of a session's temporary objects.</summary>
-    public static uint TemporarySchema(int processId) => FirstUser + (1u << 30) + (1u << 29) + ((uint)processId & 0xFFFFFFF);
+    public static uint TemporarySchema(int processId) => FirstUser + (1u << 30) + (1u << 29) + ((uint)processId & HighestProcessId);
 
     /// <summary>pg_constraint.oid of a primary key or unique constraint.</summary>
     public static uint IndexConstraint(uint indexOid) => indexOid + 0x30000000;
@@ -52,10 +54,6 @@ public static class CatalogOids
 
     /// <summary>pg_policy.oid of a table's n-th policy: unique there.</summary>
     public static uint Policy(uint tableOid, int place) => tableOid + 1 + (uint)place;
-
-    /// <summary>The space of a table oid, 0 when it is not one.</summary>
-    public static uint SpaceOf(uint tableOid) =>
-        tableOid >= FirstUser && ((tableOid - FirstUser) & 0xFF) == 0 && tableOid - FirstUser < (1u << 30) ? (tableOid - FirstUser) >> 8 : 0;
 
     /// <summary>Oid of a schema that a cluster begins with, 0 for other names.</summary>
     public static uint Namespace(string schema) => schema switch

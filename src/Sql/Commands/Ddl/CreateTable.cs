@@ -43,7 +43,7 @@ internal sealed class CreateTable
     {
         string name = DdlContext.NewName(statement.Name);
         context.SchemaForNew(statement.Name, CatalogKind.Table, statement.IsTemporary);
-        uint id = context.NewSpaceId();
+        context.LockCatalog();
         if (context.IsTaken(name))
         {
             if (!statement.IfNotExists)
@@ -55,6 +55,7 @@ internal sealed class CreateTable
             return false;
         }
 
+        uint id = context.NewSpaceId();
         statement = statement with { IsTemporary = statement.IsTemporary || context.Schema.IsTemporary };
         statement = statement.PartitionOf is { } partitionOf ? PartitionDdl.Expand(context, statement, partitionOf) : statement;
 

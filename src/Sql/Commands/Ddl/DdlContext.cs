@@ -326,10 +326,6 @@ internal sealed partial class DdlContext
 
     // ---- ids and locks
 
-    /// <summary>An id that no space has ever had.</summary>
-    public uint NewSpaceId() => NewCountedIds(IdKind.Space, KeyFamily.LastSpaceId.Text, 1, Math.Max(
-        SystemSpaces.FirstUserSpace - 1, Transaction.Schema.Spaces.Max(space => space.Id)));
-
     /// <summary>The first of consecutive ids that were never used. A counter in <c>_schema</c> keeps the last one.</summary>
     public uint NewCountedIds(IdKind kind, string counter, int count, uint highest = 0)
     {

@@ -148,7 +148,7 @@ internal sealed class SequenceKindRules : RelationKindRules<SequenceDef>
 
         if (places.Find(past.OwnerTableOid) is { } table)
         {
-            Put(CatalogKey.SequenceColumn, SequenceRow.WriteOwner(id, CatalogOids.SpaceOf(table.Oid), past.OwnerColumnNumber - 1));
+            Put(CatalogKey.SequenceColumn, SequenceRow.WriteOwner(id, context.SpaceOf(table.Oid), past.OwnerColumnNumber - 1));
         }
 
         void Put(CatalogKey key, ReadOnlyMemory<byte> row) => context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(key.With(id)), row);

@@ -38,7 +38,7 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
     {
         uint space = (past.Definition as TableDef)?.SpaceId ?? 0;
         RestoreLine line = past.Kind == CatalogKind.Table
-            ? new(RestoreLine.Table, past.Name, space, CatalogOids.SpaceOf(now.Oid))
+            ? new(RestoreLine.Table, past.Name, space, context.SpaceOf(now.Oid))
             : new(RestoreLine.Object, past.Kind.Name, space, RootOf(past));
         report.Add(line with { Name = now.Name });
 

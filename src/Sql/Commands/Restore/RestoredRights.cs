@@ -113,7 +113,7 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         uint oid = places.Oid(part.Oid);
         long id = creator is not null ? ((long)Find(creator.Value)! << 32) | oid
             : entry.ObjectType == "routine" ? oid - CatalogOids.Routine(0)
-            : places.Find(part.Oid)!.Past.Definition is TableDef ? CatalogOids.SpaceOf(oid)
+            : places.Find(part.Oid)!.Past.Definition is TableDef ? context.SpaceOf(oid)
             : oid;
         PrivilegeEntry granted = entry with
         {

@@ -9,7 +9,7 @@ namespace Picodata.Sql.Commands;
 /// <summary>Gives a staged space the definition of its table. The rows and the trees of the space stay as they are.</summary>
 internal sealed class TableWriter(DdlContext context, Relocation places, RestoredObject restored, TableDef past)
 {
-    private readonly uint space = CatalogOids.SpaceOf(restored.Oid);
+    private readonly uint space = context.SpaceOf(restored.Oid);
 
     public void Write(uint owner, RestoreReport report)
     {
@@ -83,7 +83,7 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
             Security = extras.Security with { Policies = [] },
             PartitionKey = extras.PartitionKey?.WithTexts(OverColumns),
             PartitionLink = extras.PartitionLink is { } link
-                ? link with { ParentSpace = CatalogOids.SpaceOf(places.Oid(CatalogOids.Table(link.ParentSpace))) }
+                ? link with { ParentSpace = context.SpaceOf(places.Oid(CatalogOids.Table(link.ParentSpace))) }
                 : null,
         };
     }

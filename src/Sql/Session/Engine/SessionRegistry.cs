@@ -37,7 +37,17 @@ internal sealed class SessionRegistry(
     /// <summary>Microseconds since 2000-01-01 UTC.</summary>
     private long Now => EvaluationContext.TimestampOf(time.GetUtcNow());
 
-    public int NextProcessId() => Interlocked.Increment(ref lastProcessId);
+    /// <summary>A positive number that no open session has. The numbers begin again where temporary schemas would share OIDs.</summary>
+    public int NextProcessId()
+    {
+        int id;
+        do
+        {
+            id = Interlocked.Increment(ref lastProcessId) & CatalogOids.HighestProcessId;
+        }
+        while (id == 0 || sessions.ContainsKey(id));
+        return id;
+    }
 
     /// <summary>Makes later process ids higher than this one. Call it before the first session opens.</summary>
     public void SkipProcessIds(int highest) => lastProcessId = Math.Max(lastProcessId, highest);

@@ -24,6 +24,7 @@ public sealed class AnnouncementTests
     [InlineData("SELECT setval('cached', n) FROM generate_series(1, 100) n", 1)]
     [InlineData("SELECT setval('plain', 5)", 0)]
     [InlineData("DROP TABLE IF EXISTS absent", 0)]
+    [InlineData("CREATE TABLE IF NOT EXISTS kept (id int PRIMARY KEY)", 0)]
     [InlineData("CREATE TEMP TABLE more (id serial PRIMARY KEY); CREATE INDEX ON more (id); DROP TABLE more", 0)]
     [InlineData("CREATE TEMP TABLE more ON COMMIT DROP AS SELECT * FROM kept", 0)]
     [InlineData("CREATE TEMP VIEW seen AS SELECT * FROM kept; CREATE SEQUENCE pg_temp.numbers", 0)]
