@@ -135,7 +135,8 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
         {
             copy.Apply(image, position);
         }
-        catch (Exception unfit) when (unfit is CorruptionException or OutOfMemoryException)
+        catch (Exception unfit) when (unfit is CorruptionException or OutOfMemoryException
+            or DbException { SqlState: SqlStates.ProgramLimitExceeded })
         {
             pause = pause == TimeSpan.Zero ? FirstPause : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, LongestPause.Ticks));
             log.LogWarning(

@@ -199,7 +199,10 @@ public sealed partial class Database : IAsyncDisposable
             var report = new RecoveryReport(options.ForceRecovery, environment.Log);
             engine = new Engine(options.MemtxMemory, options.MaxTupleSize)
             {
-                Room = { SystemMemory = options.SystemMemory, GapLimit = environment.WorkMemory.Limit / 2 },
+                Room =
+                {
+                    SystemMemory = options.SystemMemory, GapLimit = environment.WorkMemory.Limit / 2, LongestCommit = options.LongestCommit,
+                },
                 WorkMemory = environment.WorkMemory,
             };
             InstanceDirectory directory = InstanceDirectory.Read(files, options.Directory, report);

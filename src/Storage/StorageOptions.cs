@@ -24,6 +24,9 @@ public sealed record StorageOptions
     /// <summary>Largest row in bytes.</summary>
     public int MaxTupleSize { get; init; } = 1 << 20;
 
+    /// <summary>Bytes of the largest commit in the log. Recovery and replicas hold a commit in one array.</summary>
+    public long LongestCommit { get; init; } = 2000L << 20;
+
     /// <summary>Live. Time between checkpoints; zero switches them off.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromHours(1);
 

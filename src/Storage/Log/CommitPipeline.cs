@@ -234,7 +234,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         if (StreamedCommit.IsLarge(undo))
         {
             var large = new StreamedCommit(undo, encoder);
-            large.CheckLength();
+            large.CheckLength(engine.Room.LongestCommit);
             if (!open.IsEmpty)
                 SealOpen();
             open.Streamed = large;

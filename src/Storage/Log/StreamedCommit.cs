@@ -13,10 +13,7 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
     private const int PieceSize = 1 << 20, LeastSize = 4 * PieceSize;
 
     /// <summary>A row's header and the keys of its body are never longer.</summary>
-    private const int RowOverhead = 64;
-
-    /// <summary>Recovery and replicas hold a block in one array.</summary>
-    private const long LongestPayload = 2000L << 20;
+    internal const int RowOverhead = 64;
 
     private (long Length, uint Checksum)? payload;
 
@@ -27,16 +24,17 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
     public static bool IsLarge(CommitUndo undo) => MostBytes(undo) >= LeastSize;
 
     /// <summary>Throws 54000 for a commit that nobody could read again.</summary>
-    public void CheckLength()
+    public void CheckLength(long limit)
     {
-        if (MostBytes(undo) > LongestPayload && Payload.Length > LongestPayload)
+        if (MostBytes(undo) > limit && Payload.Length > limit)
         {
-            throw new DbException(
-                SqlStates.ProgramLimitExceeded,
-                $"transaction is too large: its log record would take {Payload.Length >> 20} MB, the limit is {LongestPayload >> 20} MB",
-                hint: "commit in smaller transactions");
+            throw TooLarge(limit);
         }
     }
+
+    public static DbException TooLarge(long limit) => new(
+        SqlStates.ProgramLimitExceeded, $"transaction is too large: its log record would take more than {limit >> 20} MB",
+        hint: "commit in smaller transactions");
 
     public void WriteTo(Action<ReadOnlySpan<byte>> write)
     {

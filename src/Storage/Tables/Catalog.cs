@@ -14,6 +14,10 @@ internal sealed class Catalog(long version, Dictionary<uint, Space?[]> pages)
 
     public DatabaseSchema Schema => schema ??= new DatabaseSchema(Version, Spaces.Select(space => space.Def));
 
+    /// <summary>What the rows and indexes of the system spaces take now.</summary>
+    public long SystemBytes => pages.Where(page => page.Key <= SystemSpaces.FirstUserSpace / PageSpaces).SelectMany(page => page.Value)
+        .Sum(space => space is { Id: < SystemSpaces.FirstUserSpace } ? space.State.RowBytes + space.IndexBytes : 0);
+
     public Space? Find(uint id) => pages.TryGetValue(id / PageSpaces, out Space?[]? page) ? page[id % PageSpaces] : null;
 
     /// <summary>The catalog with one space added, replaced or (null) left out.</summary>

@@ -42,7 +42,7 @@ internal sealed partial class Engine : IDisposable
     /// <param name="maxTupleSize">Largest row in bytes.</param>
     public Engine(long memoryLimit, int maxTupleSize)
     {
-        Room = new RowRoom(Arena, FreeReplaced) { Limit = memoryLimit };
+        Room = new RowRoom(Arena, FreeReplaced, () => Catalog.SystemBytes) { Limit = memoryLimit };
         this.maxTupleSize = maxTupleSize;
         epochs = new Epochs(Arena);
         Alteration = new SpaceAlteration(Arena, new PrivateVersions(Arena));
@@ -202,7 +202,7 @@ internal sealed partial class Engine : IDisposable
                 : new SpaceStatistics(
                     space.Primary?.Count ?? 0,
                     space.State.RowBytes,
-                    space.Indexes.Sum(index => (index.Tree?.NodeCount ?? 0) * RowTree.NodeSize),
+                    space.IndexBytes,
                     space.State.Writes);
         }
     }

@@ -4,7 +4,8 @@ namespace Picodata.Storage;
 
 /// <summary>Refuses writes that the memory for rows cannot take (docs/operate/sizing.md). Used under the gate.</summary>
 /// <param name="freeReplaced">Frees the rows that commits have replaced, as far as nobody sees them.</param>
-internal sealed class RowRoom(RowArena arena, Action freeReplaced)
+/// <param name="systemBytes">What the rows and indexes of system tables take.</param>
+internal sealed class RowRoom(RowArena arena, Action freeReplaced, Func<long> systemBytes)
 {
     /// <summary>The fewest gaps since the last snapshot began. Belongs to the thread of checkpoints.</summary>
     private long leastGaps;
@@ -21,6 +22,9 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
 
     /// <summary>How far the gaps between rows may take the arena beyond the limit; 0 for any amount.</summary>
     public long GapLimit { get; set; }
+
+    /// <inheritdoc cref="StorageOptions.LongestCommit"/>
+    public long LongestCommit { get; set; } = long.MaxValue;
 
     /// <inheritdoc cref="Database.NameReplicaset"/>
     public string? Replicaset { get; set; }
@@ -46,8 +50,9 @@ internal sealed class RowRoom(RowArena arena, Action freeReplaced)
             return;
         }
 
+        // After the limit was lowered, users' rows can exceed it by any amount. The statements that free them write system rows.
         freeReplaced();
-        if (arena.UsedBytes + bytes > limit)
+        if (arena.UsedBytes + bytes > limit && !(isSystem && systemBytes() + bytes <= SystemMemory))
         {
             throw Full(
                 limit,

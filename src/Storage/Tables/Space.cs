@@ -105,6 +105,8 @@ internal sealed class Space
     /// <summary>False for views and for engines without rows of their own.</summary>
     public bool KeepsRows { get; }
 
+    public long IndexBytes => Indexes.Sum(index => (index.Tree?.NodeCount ?? 0) * RowTree.NodeSize);
+
     public RowTree? Primary => Indexes.Length > 0 && Indexes[0].Def.Id == 0 ? Indexes[0].Tree : null;
 
     public SpaceIndex? Index(uint id)

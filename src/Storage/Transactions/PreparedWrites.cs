@@ -1,4 +1,5 @@
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 
 namespace Picodata.Storage;
 
@@ -8,6 +9,20 @@ namespace Picodata.Storage;
 /// </summary>
 internal static class PreparedWrites
 {
+    /// <summary>
+    /// Passes the writes on. Throws 54000 if the commit that applies them might exceed the limit, because that commit must not fail.
+    /// </summary>
+    public static IEnumerable<RecoveredRow> Within(long limit, IEnumerable<RecoveredRow> writes)
+    {
+        // The same commit deletes the record's parts.
+        long left = limit - (limit / 256);
+        foreach (RecoveredRow write in writes)
+        {
+            left -= write.Tuple.Length + write.Key.Length + StreamedCommit.RowOverhead;
+            yield return left >= 0 ? write : throw StreamedCommit.TooLarge(limit);
+        }
+    }
+
     /// <param name="length">The length of all parts but the last. A write may span several.</param>
     public static IEnumerable<ReadOnlyMemory<byte>> Encode(IEnumerable<RecoveredRow> writes, int length)
     {

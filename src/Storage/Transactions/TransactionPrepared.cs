@@ -41,8 +41,9 @@ public sealed unsafe partial class Transaction
 
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
         var bytes = new MsgPackWriter();
+        IEnumerable<RecoveredRow> writes = journal.Entries.Select(entry => WriteToKeep(entry, bytes));
         IEnumerable<RecoveredRow> record = PreparedRecord.Make(
-            id, journal.Entries.Select(entry => WriteToKeep(entry, bytes)), note.ToArray(), precedesDefinitions, engine.MaxTupleSize);
+            id, PreparedWrites.Within(engine.Room.LongestCommit, writes), note.ToArray(), precedesDefinitions, engine.MaxTupleSize);
         lock (engine.Gate)
         {
             if (journal.Count > 0)

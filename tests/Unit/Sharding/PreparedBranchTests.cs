@@ -259,6 +259,27 @@ public sealed class PreparedBranchTests
         return log.ToArray();
     }
 
+    [Theory]
+    [InlineData(50_000, true)]
+    [InlineData(200_000, false)]
+    public async Task Writes_are_prepared_only_if_their_commit_fits_into_the_log(int rows, bool fits)
+    {
+        await using Database database = await MakeAsync(new ModelledDisk());
+        database.Engine.Room.LongestCommit = 5 << 20;
+        using Transaction part = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        part.BeginStatement();
+        for (int key = 0; key < rows; key++)
+        {
+            TestEngine.Done(part.Insert(Other, TestEngine.Tuple(key, key, "")));
+        }
+
+        Exception? refusal = Record.Exception(() => part.Prepare(Id));
+        database.EndPrepared(Id, commits: true);
+
+        Assert.Equal(fits ? null : SqlStates.ProgramLimitExceeded, (refusal as DbException)?.SqlState);
+        Assert.Equal(fits ? rows : 0, database.Statistics(Other).Rows);
+    }
+
     private static async Task PrepareAsync(OwnerReign prepared)
     {
         Branch branch = await WriteAsync(prepared);

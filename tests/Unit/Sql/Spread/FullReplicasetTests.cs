@@ -35,4 +35,25 @@ public sealed class FullReplicasetTests
         Assert.Equal("(300,301)", await client.RunAsync("select count(*), min(id) from t"));
         Assert.Equal(0, full.Statistics(table.SpaceId).Rows);
     }
+
+    [Theory]
+    [InlineData("alter system reset memtx_memory")]
+    [InlineData("truncate t")]
+    [InlineData("delete from t")]
+    public async Task A_limit_far_below_the_homes_rows_leaves_a_way_out(string remedy)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync("create table t (id bigint primary key, v text)");
+        await places.SpreadAsync();
+        await client.RunAsync("insert into t select g, repeat('x', 20000) from generate_series(1, 1200) g");
+        places.Bench.Database.Engine.Room.SystemMemory = 4 << 20;
+        await client.RunAsync("alter system set memtx_memory = 4096");
+
+        await client.RunAsync(remedy);
+
+        await client.RunAsync("alter system reset memtx_memory");
+        await client.RunAsync("insert into t select g, 'x' from generate_series(2001, 2100) g");
+        Assert.Equal("(100)", await client.RunAsync("select count(*) from t where id > 2000"));
+    }
 }
