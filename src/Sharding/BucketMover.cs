@@ -93,6 +93,9 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     /// <summary>By table and place to go to: when the last move failed, and why.</summary>
     private readonly ConcurrentDictionary<(uint Space, string To), (long At, string Why)> refused = [];
     private readonly HashSet<string> told = [];
+
+    /// <summary>By table: the most buckets of a move, after a larger one did not fit into memory or into a commit.</summary>
+    private readonly Dictionary<uint, int> mostBuckets = [];
     private long rowsAtOnce = FirstRows;
     private int turn;
     private long notedAt;
@@ -157,6 +160,11 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
 
         rows.EndMoves();
+        foreach (uint done in mostBuckets.Keys.Except(refused.Keys.Select(key => key.Space)).ToList())
+        {
+            mostBuckets.Remove(done);
+        }
+
         if (wanted.Count > 0 || plan.HasOtherHolders)
         {
             await NoteAsync(wanted, cancel).ConfigureAwait(false);
@@ -200,6 +208,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
 
         int most = (int)Math.Clamp(rowsAtOnce * table.BucketCount / Math.Max(1, rows.EstimateRows(table)), 1, table.BucketCount);
+        most = Math.Min(most, mostBuckets.GetValueOrDefault(table.SpaceId, most));
         foreach ((BucketRange range, string from) in misplaced)
         {
             if (way is null && !IsLeftAlone(table, range.Owner))
@@ -250,6 +259,10 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         catch (DbException problem)
         {
             obstacle = problem.Hint is null ? problem.Message : $"{problem.Message} ({problem.Hint})";
+            if (problem.SqlState is SqlStates.OutOfMemory or SqlStates.ProgramLimitExceeded)
+            {
+                mostBuckets[table.SpaceId] = Math.Max(1, buckets.Count / 4);
+            }
         }
 
         TimeSpan took = time.GetElapsedTime(begun);
@@ -261,6 +274,11 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
 
         refused.TryRemove((table.SpaceId, to), out _);
+        if (mostBuckets.TryGetValue(table.SpaceId, out int most) && moved.KeptOut < MoveTime / 2)
+        {
+            mostBuckets[table.SpaceId] = Math.Min(most * 2, table.BucketCount);
+        }
+
         Fit(moved);
         log.LogDebug("{Count} buckets of table {Table} with {Rows} rows moved to {Owner} in {Milliseconds:F0} ms", buckets.Count, table.SpaceId, moved.Rows, to, took.TotalMilliseconds);
         return took;

@@ -49,6 +49,20 @@ public sealed class BucketMoverTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Moves_that_do_not_fit_get_smaller(int mostBuckets)
+    {
+        var world = new World(1, 0) { MostBuckets = mostBuckets };
+        var mover = new BucketMover(world, world, world.Time, NullLogger.Instance);
+        for (int steps = 0; !world.IsDone; steps++)
+        {
+            Assert.True(steps < 10_000, "not done");
+            world.Time.Advance(await mover.StepAsync(CancellationToken.None));
+        }
+    }
+
     [Fact]
     public async Task What_keeps_a_note_out_of_the_catalog_is_an_obstacle_until_a_note_gets_in()
     {
@@ -235,6 +249,8 @@ public sealed class BucketMoverTests
         /// <summary>What it takes to find rows, however few.</summary>
         public TimeSpan Look { get; init; }
 
+        public int MostBuckets { get; init; } = int.MaxValue;
+
         public int Moves { get; private set; }
 
         public int Refusals { get; private set; }
@@ -268,6 +284,11 @@ public sealed class BucketMoverTests
             Assert.True(table.Replicaset is null ? IsClaimed : IsClaimedAt(to));
             Assert.Single(buckets.Select(bucket => places[table.SpaceId][bucket - 1]).Distinct());
             Assert.All(buckets, bucket => Assert.True(places[table.SpaceId][bucket - 1] != to && PlacesOf(table).Single(range => range.First <= bucket && bucket <= range.Last).Owner == to));
+            if (buckets.Count > MostBuckets)
+            {
+                throw new DbException(SqlStates.OutOfMemory, "the rows do not fit");
+            }
+
             if (table.SpaceId == Busy || chance.Next(100) < failures)
             {
                 Refusals++;
