@@ -42,7 +42,12 @@ public sealed class FrameReader(Stream stream, int mostBytes, Action? onPiece = 
     }
 
     /// <summary>The present frame stays valid while the next one is read.</summary>
-    public void KeepBody() => incoming = incoming.AsSpan().ToArray();
+    public void KeepBody()
+    {
+        byte[] next = new byte[Math.Max(SmallBuffer, end - begin)];
+        incoming.AsSpan(begin, end - begin).CopyTo(next);
+        (incoming, begin, end) = (next, 0, end - begin);
+    }
 
     /// <summary>Reads, with all that has arrived, until so many bytes are there; false when the stream ends before the first of them.</summary>
     private async ValueTask<bool> FillAsync(int count, CancellationToken cancel)
