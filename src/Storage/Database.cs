@@ -36,7 +36,7 @@ public sealed partial class Database : IAsyncDisposable
 
     private Database(StorageOptions options, StorageEnvironment environment, IDisposable directoryLock, Engine engine, RecoveredState state, RecoveryReport report)
     {
-        this.options = options;
+        this.options = OpenedWith = options;
         this.environment = environment;
         this.directoryLock = directoryLock;
         Engine = engine;
@@ -59,6 +59,9 @@ public sealed partial class Database : IAsyncDisposable
         AnnouncedIndexes = new AnnouncedIndexes(engine, background, environment.Time);
         SearchIndexes = new SearchIndexes(engine, environment);
     }
+
+    /// <summary>The options before any <see cref="Reconfigure"/>.</summary>
+    public StorageOptions OpenedWith { get; }
 
     public FileScrub Scrub { get; }
 

@@ -105,6 +105,11 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
         }
 
         Database database = await Database.OpenAsync(options, Environment with { OnRecoveryProgress = Tell }, stop);
+        DatabaseParameters.ApplyStored(database, config.Tier);
+
+        // Until the instance has a role, nobody knows which logs the archive lacks. A primary then sets its own pin.
+        long opened = database.LogLsn;
+        database.PinLogForArchive(() => config.ArchiveDir is not null && database.LogLsn == opened ? 0 : null);
         SystemdNotices.Own?.Recovered();
         return database;
     }

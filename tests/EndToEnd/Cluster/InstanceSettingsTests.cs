@@ -46,10 +46,28 @@ public sealed class InstanceSettingsTests : IDisposable
         await ScenarioCluster.InSyncAsync(first, 2);
         await ScenarioCluster.PatientlyAsync(first, "ALTER SYSTEM SET memtx_memory = 123456789");
         using var http = new HttpClient();
-        await Poll.UntilAsync(
-            async () => (await http.GetStringAsync(new Uri($"http://{door}/metrics"))).Contains("pico_memtx_limit_bytes 123456789", StringComparison.Ordinal),
-            pauseMs: 100,
-            detail: () => second.LogTail());
+        async Task<bool> HasLimitAsync() => (await http.GetStringAsync(new Uri($"http://{door}/metrics")))
+            .Contains("pico_memtx_limit_bytes 123456789", StringComparison.Ordinal);
+        await Poll.UntilAsync(HasLimitAsync, pauseMs: 100, detail: () => second.LogTail());
+
+        // The replica opens another engine when it becomes the primary.
+        await first.StopAsync();
+        await ScenarioCluster.PatientlyAsync(second, "ALTER SYSTEM RESET memtx_memory");
+        await Poll.UntilAsync(async () => !await HasLimitAsync(), pauseMs: 100, detail: () => second.LogTail());
+    }
+
+    [Fact]
+    public async Task A_replica_joins_with_rows_that_only_the_stored_memory_limit_has_room_for()
+    {
+        string[] limits = ["--memtx-memory", "33M", "--memtx-system-memory", "32M"];
+        InstanceProcess first = await cluster.StartAsync("i1", ["--init-replication-factor", "2", .. limits]);
+        await ScenarioCluster.PatientlyAsync(first, "ALTER SYSTEM SET memtx_memory = 200000000");
+        await first.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, v text)");
+        await first.ScalarAsync("INSERT INTO t SELECT g, repeat('x', 100000) FROM generate_series(1, 800) g");
+
+        await cluster.StartAsync("i2", limits);
+
+        await ScenarioCluster.InSyncAsync(first, 2);
     }
 
     [Fact]

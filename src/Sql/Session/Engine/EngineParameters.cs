@@ -8,9 +8,6 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
     /// <summary>The allowance for a connection that has not logged in: its buffers, its start-up packet and its TLS session.</summary>
     private const int BytesOfLogin = 128 << 10;
 
-    /// <summary>The options that the instance started with. They apply to parameters that are at their defaults.</summary>
-    private readonly StorageOptions initial = database.Options;
-
     /// <summary>Bytes that one statement may hold.</summary>
     public long StatementMemoryLimit { get; private set; } = 256 << 20;
 
@@ -36,24 +33,6 @@ internal sealed class EngineParameters(Database database, SqlEngineOptions optio
         options.ClusterRows?.Govern(
             "governor_auto_offline_timeout", config.Seconds("governor_auto_offline_timeout").TotalSeconds, standard: 30);
         options.ClusterRows?.Govern("rebalancer_enabled", config.Bool("rebalancer_enabled") ? 1 : 0, standard: 0);
-        database.Reconfigure(current => current with
-        {
-            CheckpointCount = Changed(config, "memtx_checkpoint_count") is { } count ? (int)count : initial.CheckpointCount,
-            CheckpointInterval = Changed(config, "memtx_checkpoint_interval") is { } interval
-                ? TimeSpan.FromSeconds(Math.Min(interval, 1_000_000_000))
-                : initial.CheckpointInterval,
-            CheckpointWalThreshold = Changed(config, "memtx_checkpoint_wal_threshold") ?? initial.CheckpointWalThreshold,
-            WalMaxSize = Changed(config, "wal_max_size") ?? initial.WalMaxSize,
-            CopyGrace = Changed(config, "copy_grace") is { } grace
-                ? TimeSpan.FromSeconds(Math.Min(grace, 1_000_000_000))
-                : initial.CopyGrace,
-            MemtxMemory = Changed(config, "memtx_memory") ?? initial.MemtxMemory,
-        });
-    }
-
-    private static long? Changed(SystemConfiguration config, string name)
-    {
-        long value = config.Integer(name);
-        return value == SystemParameter.Find(name).DefaultValue.AsInt ? null : value;
+        DatabaseParameters.Apply(database, config);
     }
 }
