@@ -10,7 +10,7 @@ namespace Picodata.Replication;
 /// Thread-safe; nobody waits for the disk here but <see cref="WaitAsync"/>.
 /// </summary>
 /// <param name="tryDisk">Why the disk takes nothing, or null; true: by writing to it, false: by its room alone.</param>
-internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
+internal sealed class DiskWatch(Func<bool, string?> tryDisk, SyncWatch syncs, TimeProvider time)
 {
     /// <summary>The room is looked at once a second: the tick that is due then may come a moment early.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(950), TrialInterval = TimeSpan.FromMilliseconds(250);
@@ -21,10 +21,10 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
     private int isLooking;
 
     /// <summary>Why nothing can be written, or null.</summary>
-    public string? Problem => trouble?.Text;
+    public string? Problem => trouble?.Text ?? syncs.Problem;
 
     /// <summary>Since when, as a span; zero when the disk takes writes.</summary>
-    public TimeSpan Lasts => trouble is { } present ? time.GetElapsedTime(present.Since) : TimeSpan.Zero;
+    public TimeSpan Lasts => trouble is { } present ? time.GetElapsedTime(present.Since) : syncs.Overdue;
 
     /// <summary>True from a refused write until the disk has taken a piece.</summary>
     public bool IsInDoubt => isRefused || trouble is not null;
@@ -39,6 +39,7 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, TimeProvider time)
     /// <summary>Every second, and several times a second while <see cref="IsInDoubt"/>.</summary>
     public void Tick()
     {
+        syncs.Tick();
         bool tries = IsInDoubt;
         if (time.GetElapsedTime(Volatile.Read(ref lookedAt)) < (tries ? TrialInterval : LookInterval) || Interlocked.Exchange(ref isLooking, 1) != 0)
         {

@@ -21,6 +21,8 @@ public sealed partial class ReplicationNode
     private static DbException CutOff() => new(
         SqlStates.AdminShutdown, "this instance has lost contact with its cluster, and another instance may now be primary", hint: "connect to another instance; `picodata status` there shows the primary");
 
+    private long? AwaitedSync() => database.SyncedLogLsn is var synced && synced < database.LogLsn ? synced : null;
+
     private string? TryDisk(bool tries)
     {
         if (!uses.TryEnter())

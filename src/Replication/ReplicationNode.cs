@@ -68,7 +68,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         this.authority = authority;
         this.environment = environment;
         Questions = new Questions(environment.Time);
-        Disk = new DiskWatch(TryDisk, environment.Time);
+        Disk = new DiskWatch(TryDisk, new SyncWatch(AwaitedSync, environment.Time), environment.Time);
         ticker = new Ticker(Disk.Tick, Tick, environment.Time);
         barred = promise.Term;
         seenTerm = ReadPosition().Term;

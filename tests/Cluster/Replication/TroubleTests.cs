@@ -66,6 +66,32 @@ public sealed class TroubleTests
     }
 
     [Fact]
+    public void A_disk_that_stops_syncing_counts_as_unwritable_but_a_pause_of_the_process_does_not()
+    {
+        (var time, long? synced) = (new Steps(), 10);
+        var watch = new DiskWatch(_ => null, new SyncWatch(() => synced, time), time);
+        void Pass(int ticks, TimeSpan each)
+        {
+            for (int i = 0; i < ticks; i++)
+            {
+                time.Go(each);
+                watch.Tick();
+            }
+        }
+
+        Pass(2, SyncWatch.Patience * 2);
+        Assert.Equal((TimeSpan.Zero, null), (watch.Lasts, watch.Problem));
+
+        Pass(30, Return);
+        Assert.Equal(Return * 2, watch.Lasts);
+        Assert.Contains("has not synced", watch.Problem, StringComparison.Ordinal);
+
+        synced = 11;
+        Pass(1, Return);
+        Assert.Equal((TimeSpan.Zero, null), (watch.Lasts, watch.Problem));
+    }
+
+    [Fact]
     public async Task A_full_disk_is_told_as_long_as_it_is_full()
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
