@@ -39,8 +39,9 @@ public interface IArchiveWriter : IDisposable
     /// <summary>Notes beside the logs which marks were appended (<see cref="MarkNotes"/>). Does nothing when there is no new one.</summary>
     void NoteMarks();
 
-    /// <summary>Nothing more comes: a last log without rows proves where the archive ends.</summary>
-    void Finish();
+    /// <summary>Closes the run's last log.</summary>
+    /// <param name="isLast">Adds a log without rows, which says that nothing was committed since.</param>
+    void Finish(bool isLast = true);
 }
 
 /// <summary>
@@ -120,7 +121,7 @@ public sealed class ArchiveRun : IArchiveWriter
     }
 
     /// <summary>Where the runs of a cluster are.</summary>
-    internal static string DirectoryOf(string root, Guid cluster) => Path.Combine(root, cluster.ToString("D"));
+    public static string DirectoryOf(string root, Guid cluster) => Path.Combine(root, cluster.ToString("D"));
 
     /// <summary>The archive of the replicasets other than the home. It has a directory for each, as <paramref name="root"/> has one for each cluster.</summary>
     public static string RootOfParts(string root, Guid cluster) => DirectoryOf(root, cluster) + ".replicasets";
@@ -188,11 +189,13 @@ public sealed class ArchiveRun : IArchiveWriter
     }
 
     /// <inheritdoc/>
-    public void Finish()
+    public void Finish(bool isLast = true)
     {
         if (file is null && previous is null)
             return;
         EndLog();
+        if (!isLast)
+            return;
         CreateFile(addedTime, null);
         FinishFile();
     }

@@ -9,7 +9,13 @@ namespace Picodata.Backup;
 /// <summary>Who may read an archive's logs, and who vouches for them.</summary>
 /// <param name="Signer">Signs; null: nobody does.</param>
 /// <param name="Recipients">Public keys; none: nothing is encrypted.</param>
-public sealed record ArchiveSeal(ECDsa? Signer, IReadOnlyList<RSA> Recipients);
+public sealed record ArchiveSeal(ECDsa? Signer, IReadOnlyList<RSA> Recipients)
+{
+    private IEnumerable<string> PublicKeys =>
+        Recipients.Select(key => key.ExportSubjectPublicKeyInfoPem()).Prepend(Signer?.ExportSubjectPublicKeyInfoPem() ?? "");
+
+    public bool HasKeysOf(ArchiveSeal? other) => other is not null && PublicKeys.SequenceEqual(other.PublicKeys);
+}
 
 /// <summary>
 /// The head of a frame: a log of an archive that is signed or encrypted consists of frames (docs/reference/backup-format.md).

@@ -18,10 +18,12 @@ public sealed class CommittedLog : IDisposable
     private readonly Database database;
     private readonly Signal wake = new();
     private readonly MsgPackWriter copied = new();
+    private readonly Func<bool> isCurrent;
     private LogCatchUp? older;
 
-    internal CommittedLog(PrimaryReign primary, Database database)
+    internal CommittedLog(PrimaryReign primary, Database database, Func<bool> isCurrent)
     {
+        this.isCurrent = isCurrent;
         this.primary = primary;
         this.database = database;
         primary.Watch(wake);
@@ -31,6 +33,9 @@ public sealed class CommittedLog : IDisposable
 
     /// <summary>Everything up to here is committed.</summary>
     public long CommitLsn => primary.CommitLsn;
+
+    /// <summary>True when no successor can have acknowledged a commit so far.</summary>
+    public bool IsCurrent => isCurrent();
 
     /// <summary>Ends when it is time to look again: within 50 ms of a write, and after 250 ms when there is none.</summary>
     public ValueTask WaitAsync(CancellationToken cancel) => wake.WaitAsync(cancel);

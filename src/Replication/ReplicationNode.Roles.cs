@@ -66,7 +66,7 @@ public sealed partial class ReplicationNode
     /// <summary>On a primary: lets somebody read its committed log until he has enough, the term ends, or the node does. He must not touch the database afterwards.</summary>
     public Task ReadCommittedAsync(Func<CommittedLog, CancellationToken, Task> read, CancellationToken cancel) => AsPrimaryAsync(async (present, ended) =>
     {
-        using var committed = new CommittedLog(present, database);
+        using var committed = new CommittedLog(present, database, () => IsCurrent(present, present.CommitLsn));
         await read(committed, ended).ConfigureAwait(false);
     }, cancel);
 

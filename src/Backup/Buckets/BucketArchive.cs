@@ -62,9 +62,9 @@ public sealed class BucketArchive : IArchiveWriter
     public void NoteMarks() => tail.NoteMarks();
 
     /// <inheritdoc/>
-    public void Finish()
+    public void Finish(bool isLast = true)
     {
-        large.Finish();
+        large.Finish(isLast);
         while (removable.Count > 0 && large.Lsn > keptUpTo)
             Remove();
     }

@@ -57,6 +57,9 @@ public sealed class MemberDesk(Func<IReplicationNode?> node, Func<string> replic
     private readonly Lock gate = new();
     private long governorTermMax;
 
+    /// <summary>Is awaited when a primary has handed over, and can still read its committed log. It must be brief.</summary>
+    public Func<Task> BeforeFence { get; init; } = static () => Task.CompletedTask;
+
     /// <summary>Answers <see cref="FenceProcedure"/>.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> FenceAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
     {
@@ -71,9 +74,14 @@ public sealed class MemberDesk(Func<IReplicationNode?> node, Func<string> replic
         (long term, TimeSpan span) = Check(arguments.Span);
         using TimeLimit limit = time.Limit(span, cancel);
         IReplicationNode present = Node();
-        await present.HandOverAsync(limit.Token);
+        ReplicaPosition handed = await present.HandOverAsync(limit.Token);
+        await BeforeFence();
+
         // from here on it is the promise that keeps it from acknowledging, also if it dies and comes back
-        return Answer(await present.FenceAsync(term, CancellationToken.None));
+        ReplicaPosition fenced = await present.FenceAsync(term, CancellationToken.None);
+
+        // The primary takes writes again if the fence comes late. The governor then has to elect the longest log.
+        return fenced.Lsn <= handed.Lsn ? Answer(fenced) : throw JoinRules.Refused("it has committed rows since it handed over");
     }
 
     private IReplicationNode Node() => node() ?? throw JoinRules.Refused("the instance's data is not open yet");

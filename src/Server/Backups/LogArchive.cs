@@ -10,7 +10,7 @@ namespace Picodata.Server;
 /// <summary>The archive of the log (docs/internals/backup.md): the primary of each replicaset that may hold rows writes its own.</summary>
 internal sealed class LogArchive(InstanceContext here, Membership member, InstanceRows rows, MarkReport marks)
 {
-    private static readonly TimeSpan LastShipment = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LastShipment = TimeSpan.FromSeconds(2), ShipmentBeforeFence = TimeSpan.FromMilliseconds(750);
 
     private readonly CancellationTokenSource archiveEnds = new();
 
@@ -98,17 +98,27 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         }
     }
 
+    /// <summary>True when the instance has been asked to stop.</summary>
+    public bool IsStopping { get; set; }
+
+    /// <summary>The successor of a stopping primary may be stopping too, so that nobody would archive the last commits.</summary>
+    public Task ShipBeforeFenceAsync() => IsStopping ? WaitShippedAsync(ShipmentBeforeFence) : Task.CompletedTask;
+
     /// <summary>When no session writes any more: waits a moment for the rest to be archived.</summary>
     public async Task EndAsync()
     {
-        for (long begun = here.Time.GetTimestamp(); OwesArchive() && here.Time.GetElapsedTime(begun) < LastShipment;)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(10), here.Time);
-        }
-
+        await WaitShippedAsync(LastShipment);
         await archiveEnds.CancelAsync();
         await archiving;
         archiveEnds.Dispose();
+    }
+
+    private async Task WaitShippedAsync(TimeSpan limit)
+    {
+        for (long begun = here.Time.GetTimestamp(); OwesArchive() && here.Time.GetElapsedTime(begun) < limit;)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(10), here.Time);
+        }
     }
 
     /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
@@ -146,7 +156,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
             await Task.WhenAny(Task.Delay(isExpected ? TimeSpan.Zero : TimeSpan.FromSeconds(10), here.Time, cancel));
         }
 
-        await target.EndAsync();
+        await target.EndAsync(isLast: cancel.IsCancellationRequested && path.Node is { Role: ReplicationRole.Primary, IsCutOff: false });
     }
 
     public void Measure(Scrape scrape)

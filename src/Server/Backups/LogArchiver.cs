@@ -28,17 +28,18 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     /// <summary>So often at most it notes the newest marks beside the logs.</summary>
     private readonly TimeSpan marksPace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 10_000 : 400);
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1), KeysPace = TimeSpan.FromSeconds(2);
 
     private const int PieceBytes = 4 << 20;
 
-    /// <summary>Asked when a run begins; gives null where logs are archived in clear. Throws what the archive's disk throws when a key cannot be used: nothing is archived then.</summary>
+    /// <summary>Asked when a run begins, and now and then during it; gives null where logs are archived in clear. Throws what the archive's disk throws when a key cannot be used: nothing is archived then.</summary>
     public Func<ArchiveSeal?> Seal { get; init; } = static () => null;
 
     /// <summary>Each time costs the disk a sync, and a storage that counts its calls several of them.</summary>
     private readonly TimeSpan pace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 500 : 150);
 
     private IArchiveWriter? run;
+    private (ArchiveSeal? Seal, long ReadAt) keys;
     private volatile ArchiveFigures figures = new(0, null, null, 0, null);
     private int begun;
     private Task working = Task.CompletedTask;
@@ -92,8 +93,9 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         }
     }
 
-    /// <summary>This instance archives no more for now: the run is finished, if its disk lets it.</summary>
-    public async Task EndAsync()
+    /// <summary>This instance archives no more for now: its log is closed, if its disk lets it.</summary>
+    /// <param name="isLast">The replicaset stops with this instance. The archive then counts as complete until its next run.</param>
+    public async Task EndAsync(bool isLast)
     {
         IArchiveWriter? last = run;
         run = null;
@@ -106,7 +108,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 {
                     if (written.IsCompletedSuccessfully)
                     {
-                        last?.Finish();
+                        last?.Finish(isLast);
                         last?.NoteMarks();
                     }
                 }
@@ -157,6 +159,9 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         while (true)
         {
             DateTimeOffset now = time.GetUtcNow();
+
+            // Without a lease, a successor may have committed before this moment.
+            bool isCurrent = committed.IsCurrent;
             long place = archived, looked = time.GetTimestamp(), commit = committed.CommitLsn;
             if (commit > place && owesSince == 0)
             {
@@ -172,6 +177,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
 
             if (last > place)
             {
+                await FollowKeysAsync(cancel);
                 run ??= await OnTargetAsync(() => Begin(data, origin, place), cancel);
                 IArchiveWriter writing = run;
                 await OnTargetAsync(() => { writing.Append(rows); return 0; }, cancel);
@@ -181,7 +187,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 rows = default; // A large transaction must not stay in memory during the wait below.
             }
 
-            if (last == place && run is { } idle && time.GetElapsedTime(noted) >= idlePace)
+            if (last == place && isCurrent && run is { } idle && time.GetElapsedTime(noted) >= idlePace)
             {
                 await OnTargetAsync(() => { idle.NoteIdle(now); return 0; }, cancel);
                 noted = looked;
@@ -207,9 +213,30 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         }
     }
 
+    /// <summary>Ends the run if a key file was replaced, because a run has one set of keys.</summary>
+    private async Task FollowKeysAsync(CancellationToken cancel)
+    {
+        if (run is { } old && keys.Seal is { } used && time.GetElapsedTime(keys.ReadAt) >= KeysPace)
+        {
+            keys = (used, time.GetTimestamp());
+            if (await OnTargetAsync(() => used.HasKeysOf(Seal()), cancel))
+            {
+                return;
+            }
+
+            await OnTargetAsync(() => { old.Finish(isLast: false); old.NoteMarks(); return 0; }, cancel);
+            Abandon();
+            log.LogInformation("the archive {Root} uses the new keys after LSN {Lsn}", root, archived);
+        }
+    }
+
     private IArchiveWriter Begin(string data, ArchiveOrigin origin, long place)
     {
-        IArchiveWriter writer = BackupPath.IsInBucket(root) ? new BucketArchive(files, root, origin, place, begun++, seal: Seal()) : ArchiveRun.Begin(files, root, origin, place, seal: Seal());
+        ArchiveSeal? seal = Seal();
+        keys = (seal, time.GetTimestamp());
+        IArchiveWriter writer = BackupPath.IsInBucket(root)
+            ? new BucketArchive(files, root, origin, place, begun++, seal: seal)
+            : ArchiveRun.Begin(files, root, origin, place, seal: seal);
         if (!hasWarned && files.Identify(root).Device == files.Identify(data).Device)
         {
             hasWarned = true;

@@ -33,7 +33,7 @@ namespace Picodata.Server;
 internal sealed class ClusterInstance : IAsyncDisposable
 {
     /// <summary>How long a stop waits for commits that wait for other members.</summary>
-    public static readonly TimeSpan CommitPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CommitPatience = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan FollowLimit = TimeSpan.FromSeconds(1), LeaveLimit = TimeSpan.FromMilliseconds(200);
 
@@ -244,6 +244,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             return;
         }
 
+        backups.Archive.IsStopping = true;
         await spread.WaitForLastMarkAsync();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(deadline);
         limit.CancelAfter(TimeSpan.FromSeconds(5));
@@ -291,21 +292,23 @@ internal sealed class ClusterInstance : IAsyncDisposable
     private bool IsHeard(Reign reign) =>
         !member.Catalog.IsLeader || (member.Desk.Look().TryGetValue(reign.Primary, out InstanceSight? primary) && primary.Report.ReignEpoch >= reign.Epoch);
 
-    /// <inheritdoc cref="InstanceRows.EndCommitsAsync"/>
-    public Task EndCommitsAsync() => rows.EndCommitsAsync();
-
-    public async ValueTask DisposeAsync()
+    /// <summary>Waits for a task that waits for sessions. Commits that nobody acknowledges within a moment get 40003.</summary>
+    public async Task EndingCommitsAsync(Task sessionsEnd, CancellationToken deadline = default)
     {
-        await ending.CancelAsync();
-        await Task.WhenAll(loops);
-        await Plugins.Runtime.StopAsync();
-        Task sessionsEnd = sql.CloseAsync("the instance is being stopped");
-        if (await Task.WhenAny(sessionsEnd, Task.Delay(CommitPatience, here.Time)) != sessionsEnd)
+        if (await Task.WhenAny(sessionsEnd, Task.Delay(CommitPatience, here.Time, deadline)) != sessionsEnd)
         {
             await rows.EndCommitsAsync();
         }
 
         await sessionsEnd;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await ending.CancelAsync();
+        await EndingCommitsAsync(Task.WhenAll(loops));
+        await Plugins.Runtime.StopAsync();
+        await EndingCommitsAsync(sql.CloseAsync("the instance is being stopped"));
         await backups.Archive.EndAsync();
         if (port is not null)
         {
@@ -394,7 +397,10 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var joins = new JoinDesk(words, route, here.Chance, here.Time);
         var activations = new ActivationDesk(words, route, here.Chance, here.Time, member.Desk);
         var expels = new ExpelDesk(words, route, here.Chance, here.Time);
-        var members = new MemberDesk(() => rows.Data?.Node, () => member.Self.ReplicasetName, words, here.Time);
+        var members = new MemberDesk(() => rows.Data?.Node, () => member.Self.ReplicasetName, words, here.Time)
+        {
+            BeforeFence = backups.Archive.ShipBeforeFenceAsync,
+        };
         PeerServices services = here.Services;
         services.Add(JoinDesk.Procedure, joins.AnswerAsync);
         services.Add(ActivationDesk.Procedure, activations.AnswerAsync);

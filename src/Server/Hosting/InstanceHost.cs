@@ -320,12 +320,7 @@ internal sealed class InstanceHost
         using var deadline = new CancellationTokenSource(StopTimeLimit);
         await instance.HandOverAsync(deadline.Token);
         Task sessionsEnd = Task.WhenAll(pg.ShutdownAsync(deadline.Token), admin.ShutdownAsync(deadline.Token));
-        if (await Task.WhenAny(sessionsEnd, Task.Delay(ClusterInstance.CommitPatience, TimeProvider.System, deadline.Token)) != sessionsEnd)
-        {
-            await instance.EndCommitsAsync();
-        }
-
-        await sessionsEnd;
+        await instance.EndingCommitsAsync(sessionsEnd, deadline.Token);
         await doors.StopAsync(deadline.Token);
         File.Delete(config.AdminSocket);
     }

@@ -18,7 +18,7 @@ public sealed class CommittedLogTests
         var reign = new Reign(7, 1, "a", ["a"], [new ReplicaMember("a", owner, "a:1")]);
         long end = database.SyncedLogLsn;
         using var primary = new PrimaryReign(reign, _ => { }, new ReplicationOptions { Name = "a", ClusterUuid = Guid.NewGuid() }, TimeProvider.System, end, end);
-        using var committed = new CommittedLog(primary, database);
+        using var committed = new CommittedLog(primary, database, () => true);
 
         Task<IReadOnlyList<ReignRow>> reigns = committed.WaitReignsAsync(CancellationToken.None);
         primary.Tick();

@@ -90,7 +90,7 @@ public sealed class ArchiveFailoverTests
                     // the term has ended
                 }
 
-                await archiver.EndAsync();
+                await archiver.EndAsync(isLast: over.IsCancellationRequested);
                 Assert.Equal(0, archiver.Gaps);
             }
 

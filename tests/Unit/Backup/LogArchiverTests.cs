@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Backup;
 using Picodata.Harness.Cluster;
@@ -22,6 +23,8 @@ public sealed class LogArchiverTests : IAsyncLifetime
     private readonly ModelledDisk target = new();
     private readonly WatchedFileSystem watched;
     private readonly LogArchiver archiver;
+    private volatile ArchiveSeal? seal;
+    private volatile bool hasLease = true;
     private Database database = null!;
     private ReplicationNode node = null!;
 
@@ -29,7 +32,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
     {
         target.CreateDirectory(Data);
         watched = new WatchedFileSystem(target);
-        archiver = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance);
+        archiver = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance) { Seal = () => seal };
     }
 
     public async ValueTask InitializeAsync()
@@ -38,7 +41,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         var options = new StorageOptions { Directory = Data, CheckpointInterval = TimeSpan.Zero, CopyGrace = TimeSpan.Zero, PinnedLogShare = 0, InstanceUuid = Owner };
         database = await Database.OpenAsync(options, new StorageEnvironment(disk), Never);
         node = new ReplicationNode(
-            database, PromiseFile.Open(disk, Data), new ReplicationOptions { Name = "a", ClusterUuid = Cluster, RingBytes = 1 }, new MemoryNetwork().From("a:1"), new NoAuthority(), new ReplicationEnvironment());
+            database, PromiseFile.Open(disk, Data), new ReplicationOptions { Name = "a", ClusterUuid = Cluster, RingBytes = 1, MayAcknowledge = () => hasLease }, new MemoryNetwork().From("a:1"), new NoAuthority(), new ReplicationEnvironment());
         await node.ApplyReignAsync(new Reign(1, 1, "a", ["a"], [new ReplicaMember("a", Owner, "a:1")]), Never);
         Change(transaction => TestTables.Create(transaction, Table, withSecondary: false));
     }
@@ -64,14 +67,14 @@ public sealed class LogArchiverTests : IAsyncLifetime
         Assert.True(archiver.ArchivedLsn < node.CommitLsn);
         await end.CancelAsync();
         await running.WaitAsync(TimeSpan.FromSeconds(20));
-        await archiver.EndAsync().WaitAsync(TimeSpan.FromSeconds(20));
+        await archiver.EndAsync(isLast: true).WaitAsync(TimeSpan.FromSeconds(20));
         hangs.Set();
         using var again = new CancellationTokenSource();
         running = RunAsync(again.Token);
         await UntilArchivedAsync();
         await again.CancelAsync();
         await running;
-        await archiver.EndAsync();
+        await archiver.EndAsync(isLast: true);
         Assert.Equal((0, node.CommitLsn), (archiver.Gaps, ArchiveIndex.Read(target, [Archive], Cluster).Follow(default).Place.Lsn));
     }
 
@@ -106,7 +109,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         await UntilArchivedAsync();
         await end.CancelAsync();
         await running;
-        await archiver.EndAsync();
+        await archiver.EndAsync(isLast: true);
         ArchiveIndex archive = ArchiveIndex.Read(target, [Archive], Cluster);
         Assert.Equal((1, whole, node.CommitLsn), (archiver.Gaps, archive.Follow(default).Place.Lsn, archive.End));
     }
@@ -120,7 +123,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         await UntilArchivedAsync();
         await end.CancelAsync();
         await running;
-        await archiver.EndAsync();
+        await archiver.EndAsync(isLast: true);
         int operations = target.Operations;
         using var again = new CancellationTokenSource();
         var other = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance);
@@ -129,6 +132,68 @@ public sealed class LogArchiverTests : IAsyncLifetime
         await again.CancelAsync();
         await running;
         Assert.Equal((operations, null), (target.Operations, other.ArchivedLsn));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_last_primary_leaves_an_archive_that_is_complete_from_then_on(bool isLast)
+    {
+        using var end = new CancellationTokenSource();
+        Task running = RunAsync(end.Token);
+        await UntilArchivedAsync();
+        await end.CancelAsync();
+        await running;
+
+        await archiver.EndAsync(isLast);
+
+        Assert.Equal(isLast, ArchiveIndex.Read(target, [Archive], Cluster).CompleteUntil > DateTimeOffset.UtcNow.AddHours(1));
+    }
+
+    [Fact]
+    public async Task A_primary_without_a_lease_does_not_note_that_nothing_was_committed()
+    {
+        DateTimeOffset? CompleteUntil() => ArchiveIndex.Read(target, [Archive], Cluster).CompleteUntil;
+        using var end = new CancellationTokenSource();
+        Task running = RunAsync(end.Token);
+        await UntilArchivedAsync();
+        hasLease = false;
+        DateTimeOffset lost = DateTimeOffset.UtcNow;
+
+        // That is two of the archiver's turns to note it.
+        await Task.Delay(2200);
+        Assert.False(CompleteUntil() > lost);
+
+        hasLease = true;
+        await Poll.UntilAsync(() => CompleteUntil() > lost);
+        await end.CancelAsync();
+        await running;
+    }
+
+    [Fact]
+    public async Task A_replaced_key_begins_another_run()
+    {
+        int Runs() => ArchiveIndex.Read(target, [Archive], Cluster).Logs.DistinctBy(log => Path.GetDirectoryName(log.Path)).Count();
+        using ECDsa first = ECDsa.Create(ECCurve.NamedCurves.nistP256), second = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        seal = new ArchiveSeal(first, []);
+        using var end = new CancellationTokenSource();
+        Task running = RunAsync(end.Token);
+        await UntilArchivedAsync();
+        Assert.Equal(1, Runs());
+
+        seal = new ArchiveSeal(second, []);
+        await Poll.UntilAsync(async () =>
+        {
+            await PutAsync(1);
+            await UntilArchivedAsync();
+            return Runs() == 2;
+        });
+
+        await end.CancelAsync();
+        await running;
+        await archiver.EndAsync(isLast: true);
+        ArchiveIndex archive = ArchiveIndex.Read(target, [Archive], Cluster);
+        Assert.Equal((0, 0, node.CommitLsn), (archiver.Gaps, archiver.Failures, archive.Follow(default).Place.Lsn));
     }
 
     private async Task RunAsync(CancellationToken end, LogArchiver? by = null)
