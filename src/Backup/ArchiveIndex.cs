@@ -248,15 +248,19 @@ public sealed class ArchiveIndex
         names = [.. names.Skip(names.Count(log => log.StartLsn <= from) - 1)];
         if (BackupPath.IsInBucket(directory))
             ReadAhead(names.Select(log => Path.Combine(directory, log.Name)), mustBeSigned);
-        DateTimeOffset? next = null;
+        ArchivedLog? next = null;
         for (int i = names.Count - 1; i >= 0; i--)
         {
             try
             {
                 ArchivedLog log = ReadHeader(Path.Combine(directory, names[i].Name), mustBeSigned);
                 log.RequireStart(names[i].StartLsn);
-                logs.Add(log with { IsArchived = run.IsArchived, NextStart = i + 1 < names.Count ? names[i + 1].StartLsn : null, NextTime = next });
-                next = log.Time;
+                long? nextStart = i + 1 < names.Count ? names[i + 1].StartLsn : null;
+
+                // A copy lacks the logs that were pruned between two of its runs.
+                bool precedesGap = next?.StartLsn == nextStart && next?.Previous?.Signature > log.StartLsn;
+                logs.Add(log with { IsArchived = run.IsArchived, NextStart = precedesGap ? null : nextStart, NextTime = next?.Time });
+                next = log;
             }
             catch (CorruptionException unreadable)
             {

@@ -29,7 +29,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
         ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
         Func<BackupManifest, bool> isContinued = ContinuedBy(archives, own.Uuid);
-        (BackupManifest oldest, HashSet<string> kept) =
+        (BackupManifest oldest, HashSet<string> kept, bool isFilled) =
             rule.Choose(backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now, isContinued);
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
@@ -43,8 +43,8 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             BackupShelf.Delete(files, Path.Combine(shelf, old.Name));
             removed(Path.Combine(shelf, old.Name));
         }
-        // Its LSNs were given again, to commits that a later backup may need.
-        if (!isContinued(oldest))
+        // Its LSNs were given again, to commits that a later backup may need. Or the missing backups are at a former primary.
+        if (!isContinued(oldest) || !isFilled)
             return;
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Lsn);
@@ -108,18 +108,21 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
                 removed(log.Path);
             }
             if (!written.Contains(run))
-                RemoveUnfinished(run);
+                RemoveUnfinished(run, neededAfter);
         }
     }
 
     /// <summary>What a writer did not get to name, or to send whole; and the run, when it has no logs.</summary>
-    private void RemoveUnfinished(string run)
+    private void RemoveUnfinished(string run, long neededAfter)
     {
         ILookup<bool, string> left = files.List(run).Select(entry => entry.Name)
             .ToLookup(name => name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal) || name.EndsWith(BucketUpload.Note, StringComparison.Ordinal));
         foreach (string unfinished in left[true])
             files.Delete(Path.Combine(run, unfinished));
         if (left[false].Any(name => name is not (ArchiveRun.IdleName or MarkNotes.FileName)))
+            return;
+        // In a bucket, the notes are in another run than the logs that they describe.
+        if (MarkNotes.Read(files, run).Any(mark => mark.Home.Lsn > neededAfter))
             return;
         foreach (string idle in left[false])
             files.Delete(Path.Combine(run, idle));

@@ -33,7 +33,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     /// <summary>False for one of an incremental backup.</summary>
     public bool IsArchived { get; init; }
 
-    /// <summary>Where the log that follows it in its run begins; null for the last.</summary>
+    /// <summary>Where the log that follows it in its run begins; null for the last, and before a missing one.</summary>
     public long? NextStart { get; init; }
 
     /// <summary>Time of that log: that of its first transaction, or, where a run was ended in order, of this one's last.</summary>

@@ -85,7 +85,9 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
 
     private string DescribeLack(MarkedPart part, ClusterMark reached, ClusterMark wanted)
     {
-        string reason = logs.ArchiveOf(part.Uuid).Logs.Count == 0
+        string reason = logs.ArchiveOf(part.Uuid) is { Logs.Count: 0, Damage: [var first, ..] }
+            ? $"the archive of replicaset {part.Replicaset} cannot be used: {first}"
+            : logs.ArchiveOf(part.Uuid).Logs.Count == 0
             ? $"there is no archive of replicaset {part.Replicaset}. If its members have their own archive_dir, add --archive for each"
             : !logs.ArchiveOf(part.Uuid).Keeps(part.Place) ? GivenUp(part.Replicaset)
             : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before "

@@ -17,6 +17,9 @@ public sealed record PartSource(MarkedPart Position, IReadOnlyList<uint> TableId
 
     /// <summary>Receives the reason why its part of an incremental backup is a snapshot.</summary>
     public Action<string> IsFull { get; init; } = static _ => { };
+
+    /// <summary>Receives its <see cref="PartWriter.ArchiveProtection"/>.</summary>
+    public Action<string?> HasArchive { get; init; } = static _ => { };
 }
 
 /// <summary>The home's side of the parts of one backup. They are written side by side. Disposing stops those that have not ended.</summary>
@@ -76,6 +79,7 @@ internal sealed class PartCollector : IDisposable
             source.IsFull(reason);
         }
 
+        source.HasArchive(result.ArchiveProtection);
         return result;
     }
 

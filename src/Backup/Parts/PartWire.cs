@@ -17,7 +17,9 @@ internal sealed record PartOrder(
 /// <summary>What a replicaset has written. Sent as JSON.</summary>
 /// <param name="WhyFull">Why the part is a snapshot although the order named a parent.</param>
 /// <param name="Memory">See <see cref="BackedPart.Memory"/>.</param>
-internal sealed record PartResult(IReadOnlyList<BackedFile> Files, IReadOnlyList<BackedTable> Tables, string? WhyFull, long Memory);
+/// <param name="ArchiveProtection">See <see cref="PartWriter.ArchiveProtection"/>.</param>
+internal sealed record PartResult(
+    IReadOnlyList<BackedFile> Files, IReadOnlyList<BackedTable> Tables, string? WhyFull, long Memory, string? ArchiveProtection);
 
 /// <summary>
 /// The first byte of a message from a replicaset that writes a part. The messages about files are sent only if the backup's directory

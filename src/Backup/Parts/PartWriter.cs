@@ -38,6 +38,9 @@ public sealed class PartWriter
         allBytes = tables.Sum(table => database.Statistics(table).RowBytes);
     }
 
+    /// <summary>Says whether the replicaset signs and encrypts its archive. Null if it has none.</summary>
+    public string? ArchiveProtection { get; init; }
+
     public void Write(Func<Guid> newUuid, CancellationToken cancel)
     {
         isShared = FindsMark();
@@ -62,7 +65,7 @@ public sealed class PartWriter
             KeepLog();
         }
 
-        var result = new PartResult(written, counted, whyFull, database.UsedMemory);
+        var result = new PartResult(written, counted, whyFull, database.UsedMemory, ArchiveProtection);
         send([(byte)PartMessage.Done, .. JsonSerializer.SerializeToUtf8Bytes(result, PartJson.Default.PartResult)]);
     }
 

@@ -20,7 +20,8 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
     /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
     /// <param name="pinned">Names of backups that stay in any case.</param>
     /// <param name="isContinued">False for a backup with commits that a failover has lost. An older backup then stays too.</param>
-    public (BackupManifest Oldest, HashSet<string> Kept) Choose(
+    /// <remarks>The result is filled if there are as many backups as the rule asks for.</remarks>
+    public (BackupManifest Oldest, HashSet<string> Kept, bool IsFilled) Choose(
         IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now, Func<BackupManifest, bool>? isContinued = null)
     {
         // After a failover in an asynchronous tier, a later backup may have a lower LSN.
@@ -39,7 +40,7 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
             kept.Add(child.Parent!.Name);
         }
 
-        return (oldest, kept);
+        return (oldest, kept, whole.Length >= Math.Max(Count, recent));
 
         IEnumerable<BackupManifest> Firsts(int periods, Func<DateTimeOffset, long> periodOf) => whole
             .GroupBy(one => periodOf(one.Moment)).Where(period => periods > 0 && periodOf(now) - period.Key < periods)

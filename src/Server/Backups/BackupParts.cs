@@ -35,8 +35,13 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
         .Select(name => $"replicaset {name} holds no rows and could not be reached. Make another backup when it is back: "
             + "once it has rows, this backup may lead to no later point in time");
 
+    /// <summary>How an instance protects the logs that it archives.</summary>
+    public static string ProtectionOf(InstanceConfig config) =>
+        $"{(config.BackupSigningKey is null ? "NOT " : "")}signed and {(config.BackupEncryptionKey is null ? "NOT " : "")}encrypted";
+
+    /// <param name="protection">The home's <see cref="ProtectionOf"/>.</param>
     /// <param name="remark">Receives what the administrator should know.</param>
-    public IReadOnlyList<PartSource> Sources(Action<string> remark) =>
+    public IReadOnlyList<PartSource> Sources(string protection, Action<string> remark) =>
     [
         .. positions.Parts.Select((part, i) =>
             new PartSource(
@@ -44,6 +49,14 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
             {
                 Progress = (done, total) => progress[i] = (done, total),
                 IsFull = reason => remark($"the part of replicaset {part.Replicaset} holds all its rows: {reason}"),
+                HasArchive = own =>
+                {
+                    if (own is not null && own != protection)
+                    {
+                        remark($"the archive of replicaset {part.Replicaset} is {own}, but the home's is {protection}: "
+                            + "give all instances the same backup_signing_key and backup_encryption_key");
+                    }
+                },
             }),
     ];
 }

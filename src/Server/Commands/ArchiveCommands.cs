@@ -35,7 +35,7 @@ internal static class ArchiveCommands
                 {
                     string what = stretch.Backup is null ? stretch.Note : $"reachable from backup {stretch.Backup}";
                     Console.Out.WriteLine($"  {Moment(stretch.From)} to {Moment(stretch.To)}  LSN {stretch.FromLsn} to {stretch.ToLsn}  {what}");
-                    isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster.Uuid, Archives(parsed), stretch.ToLsn, keys, stop.Token);
+                    isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster, Archives(parsed), stretch, keys, stop.Token);
                 }
             }
 
@@ -44,21 +44,32 @@ internal static class ArchiveCommands
         return command;
     }
 
-    /// <summary>Reads all that a restore to the end of a stretch would read.</summary>
-    private static bool Verify(IFileSystem files, string shelf, Guid cluster, string[] archives, long upTo, BackupKeys keys, CancellationToken cancel)
+    /// <summary>Reads what restores would read: to the point before each later backup of a stretch, and to its end.</summary>
+    private static bool Verify(
+        IFileSystem files, string shelf, BackedCluster cluster, string[] archives, RecoveryStretch stretch, BackupKeys keys,
+        CancellationToken cancel)
     {
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
-        string[] damage;
-        try
+        IEnumerable<string> DamageBefore(long lsn)
         {
-            PointInTime found = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel) { Keys = keys, Whose = new ClusterWish($"{cluster:D}") }.Find(RecoveryTarget.AtLsn(upTo));
-            damage = [.. found.Remarks.Union(found.LeftOut)];
-        }
-        catch (BackupException refused)
-        {
-            damage = [refused.Message];
+            try
+            {
+                PointInTime found = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel)
+                {
+                    Keys = keys,
+                    Whose = new ClusterWish($"{cluster.Uuid:D}"),
+                }.Find(RecoveryTarget.AtLsn(lsn));
+                return found.Remarks.Union(found.LeftOut);
+            }
+            catch (BackupException refused)
+            {
+                return [refused.Message];
+            }
         }
 
+        IEnumerable<long> ends = cluster.Backups.Select(backup => backup.Manifest!.Lsn - 1)
+            .Where(lsn => lsn >= stretch.FromLsn && lsn < stretch.ToLsn).Append(stretch.ToLsn).Distinct().Order();
+        string[] damage = [.. ends.SelectMany(DamageBefore).Distinct()];
         progress.Dispose();
         Console.Out.WriteLine(damage.Length == 0 ? "    verified: every byte was read" : string.Join('\n', damage.Select(finding => $"    DAMAGED {finding}")));
         return damage.Length == 0;

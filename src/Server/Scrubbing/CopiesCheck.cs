@@ -38,6 +38,11 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
                     await pruning.RunAsync(target, repository!.ArchiveDir, rule, cancel);
                     grown.Remove(target);
                 }
+
+                if (repository is not null && here.Config.ArchiveDir is not null)
+                {
+                    await Task.Run(() => RequireLogs(repository), cancel).WaitAsync(cancel);
+                }
             }
             catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
             {
@@ -78,6 +83,22 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
         if (damage.Length > 0)
         {
             throw new IOException(string.Join("; ", damage));
+        }
+    }
+
+    /// <summary>Each primary sends its log to the repositories of its own configuration, which may lack this one.</summary>
+    private void RequireLogs(BackupRepository repository)
+    {
+        (IFileSystem files, Guid cluster) = (here.Reachable, member.Identity.ClusterUuid);
+        string[] lacking =
+        [
+            .. from part in Own(BackupShelf.List(files, repository.BackupDir)).MaxBy(backup => backup.Lsn)?.Parts ?? []
+               where !files.DirectoryExists(ArchiveRun.DirectoryOf(ArchiveRun.RootOfParts(repository.ArchiveDir, cluster), part.Uuid))
+               select part.Replicaset,
+        ];
+        if (lacking.Length > 0)
+        {
+            throw new IOException($"it has no log of {string.Join(", ", lacking)}: give all instances the same backup_repositories");
         }
     }
 

@@ -22,10 +22,12 @@ internal sealed partial class ArchivedCluster : IAsyncDisposable
     public string[] Restore => ["restore", "--path", Backups, "--archive", Archive];
 
     /// <param name="server">Null for this build.</param>
-    public async Task StartAsync(string[]? arguments = null, string? server = null, int replicasets = 2)
+    public async Task StartAsync(string[]? arguments = null, string? server = null, int replicasets = 2, string[]? ofHome = null)
     {
+        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(replicasets)
+            .Select((plan, number) => plan with { Server = server, Arguments = [.. plan.Arguments, .. number == 0 ? ofHome ?? [] : []] });
         Processes = await ClusterProcesses.StartAsync(
-            Directory.Sub("cluster"), 1, ClusterProcesses.Apart(replicasets).Select(plan => plan with { Server = server }),
+            Directory.Sub("cluster"), 1, plans,
             ["--backup-dir", Backups, "--archive-dir", Archive, .. arguments ?? []]);
         await Home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
     }

@@ -51,6 +51,50 @@ public sealed class ShardedPointInTimeTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_replicaset_without_the_homes_keys_and_repositories_is_named()
+    {
+        string keys = cluster.Directory.Sub("keys");
+        await Peer.PicodataAsync(0, "backup", "keys", keys);
+        await cluster.StartAsync(ofHome:
+        [
+            "--backup-signing-key", Path.Combine(keys, "signing.key"),
+            "-c", $"instance.backup_repositories={cluster.Directory.Sub("second")}",
+        ]);
+        await cluster.Home.ScalarAsync(Fill);
+        await cluster.UntilSpreadAsync("t");
+        await using Npgsql.NpgsqlConnection admin = await cluster.Home.OpenAsync();
+        var notices = new List<string>();
+        admin.Notice += (_, told) => notices.Add(told.Notice.MessageText);
+
+        await new Npgsql.NpgsqlCommand("BACKUP", admin).ExecuteScalarAsync();
+
+        Assert.Contains(notices, notice => notice.Contains("default_2 is NOT signed and NOT encrypted, but the home's is signed and"));
+        Assert.Contains("it has no log of default_2", await Peer.PicodataAsync(1, "scrub", "--peer", cluster.Home.IprotoAddress));
+    }
+
+    [Fact]
+    public async Task The_verification_of_a_window_reads_the_older_backups_too()
+    {
+        await StartAsync();
+        string older = Path.Combine(cluster.Backups, (string)(await cluster.Home.ScalarAsync("BACKUP"))!);
+        await cluster.Home.ScalarAsync("UPDATE t SET v = 2");
+        await cluster.UntilArchivedAsync();
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.UntilArchivedAsync();
+        cluster.Kill();
+        string[] verify = ["backup", "window", cluster.Backups, "--archive", cluster.Archive, "--verify"];
+        await Peer.PicodataAsync(0, verify);
+
+        string part = Directory.GetFiles(older, "*.snap", SearchOption.AllDirectories).Order().Last();
+        byte[] bytes = File.ReadAllBytes(part);
+        bytes[^100] ^= 1;
+        File.Delete(part);
+        File.WriteAllBytes(part, bytes);
+
+        Assert.Contains("DAMAGED", await Peer.PicodataAsync(1, verify));
+    }
+
+    [Fact]
     public async Task A_table_is_restored_from_the_archive_of_a_cluster_that_keeps_writing()
     {
         await cluster.StartAsync();

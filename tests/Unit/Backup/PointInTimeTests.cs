@@ -309,6 +309,74 @@ public sealed class PointInTimeTests
         await history.CheckAsync(RecoveryTarget.Newest, history.Moments[^1]);
     }
 
+    [Theory]
+    [InlineData(14, 0)]
+    [InlineData(0, 14)]
+    public async Task A_primary_that_sees_only_its_own_backup_prunes_no_log(int count, int days)
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        string elsewhere = Path.Combine(ArchivedHistory.Shelf, history.BackUp().Name);
+        Fill(history, 10);
+        history.Ship(bytes: 10, fileBytes: 300);
+        history.BackUp();
+        BackupShelf.Delete(history.Disk, elsewhere);
+        var removed = new List<string>();
+        var retention = new ArchiveRetention(history.Disk, removed.Add, CancellationToken.None);
+
+        retention.Run(ArchivedHistory.Shelf, new(count, days), [history.Archive]);
+        Assert.Empty(removed);
+
+        retention.Run(ArchivedHistory.Shelf, new(1), [history.Archive]);
+        Assert.NotEmpty(removed);
+    }
+
+    [Fact]
+    public async Task Pruning_keeps_the_notes_of_marks_that_are_in_a_run_without_logs()
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        history.BackUp();
+        Fill(history, 3);
+        history.Ship();
+        string notes = Path.Combine(ArchiveRun.DirectoryOf(history.Archive, ArchivedHistory.Cluster), "0", MarkNotes.FileName);
+        ClusterMark[] marks = [new(DateTimeOffset.UnixEpoch, new LogPlace(1, 1, history.Database.LogLsn), [], ["east"])];
+        history.Disk.CreateDirectory(Path.GetDirectoryName(notes)!);
+        history.Disk.Place(notes, System.Text.Json.JsonSerializer.SerializeToUtf8Bytes(marks, MarkJson.Default.ClusterMarkArray));
+        var retention = new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None);
+
+        retention.Run(ArchivedHistory.Shelf, new(1), [history.Archive]);
+        Assert.True(history.Disk.FileExists(notes));
+
+        history.BackUp();
+        retention.Run(ArchivedHistory.Shelf, new(1), [history.Archive]);
+        Assert.False(history.Disk.FileExists(notes));
+    }
+
+    [Fact]
+    public async Task The_window_of_a_copy_shows_what_was_pruned_between_its_runs()
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        void CopyAfterWrites(bool copies)
+        {
+            Fill(history, 10);
+            history.Ship(bytes: 10, fileBytes: 300);
+            Assert.Empty(copies ? new ArchiveCopy(history.Disk, _ => { }, CancellationToken.None).Run(history.Archive, "/copy") : []);
+        }
+
+        history.Create();
+        BackupPin.Set(history.Disk, Path.Combine(ArchivedHistory.Shelf, history.BackUp().Name), true);
+        CopyAfterWrites(true);
+        CopyAfterWrites(false);
+        history.BackUp();
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(1), [history.Archive]);
+        CopyAfterWrites(true);
+
+        IReadOnlyList<RecoveryStretch> window = RecoveryWindow.Of(history.Disk, ArchivedHistory.Shelf, ["/copy"], ArchivedHistory.Cluster);
+
+        Assert.Equal([true, false, true], window.Select(stretch => stretch.Backup is not null));
+    }
+
     [Fact]
     public async Task Pruning_keeps_every_moment_since_the_oldest_backup_that_stays()
     {

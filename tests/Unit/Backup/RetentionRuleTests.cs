@@ -22,7 +22,7 @@ public sealed class RetentionRuleTests
         BackupManifest[] backups = [.. Enumerable.Range(0, 60).Select(age => Nightly(Last.AddDays(-age)))];
         foreach (DateTimeOffset now in (DateTimeOffset[])[Last, Last.AddYears(5)])
         {
-            (BackupManifest from, HashSet<string> names) = rule.Choose(backups, [], now);
+            (BackupManifest from, HashSet<string> names, _) = rule.Choose(backups, [], now);
             Assert.Equal((oldest, kept), (from.Name, string.Join(' ', names.Order())));
         }
     }
