@@ -20,7 +20,8 @@ internal static class ConfigYaml
             }
         }
 
-        foreach ((string tier, Dictionary<string, string> settings) in config.HasTiers ? config.TierSettings : new Dictionary<string, Dictionary<string, string>>())
+        bool namesTiers = config.HasTiers || config.TierSettings.Keys.Any(tier => tier != "default");
+        foreach ((string tier, Dictionary<string, string> settings) in config.TierSettings.Where(_ => namesTiers))
         {
             Section(Section(Section(root, "cluster"), "tier"), tier);
             foreach ((string key, string text) in settings)

@@ -26,8 +26,15 @@ internal static class SequenceAdvance
     {
         sql.Engine.AdvanceRowIds(cancel);
         List<string> moved = [], unknown = [];
-        foreach (string?[] database in (await sql.Session.QueryAsync("SELECT datname FROM pg_database WHERE datallowconn", cancel))[0].Rows)
+        const string Databases = "SELECT datname, datallowconn FROM pg_database WHERE datallowconn OR NOT datistemplate";
+        foreach (string?[] database in (await sql.Session.QueryAsync(Databases, cancel))[0].Rows)
         {
+            if (database[1] != "t")
+            {
+                unknown.Add($"all in {database[0]}, which allows no connections");
+                continue;
+            }
+
             PgClient session = await sql.ConnectAsync(database[0]!, cancel);
             IReadOnlyList<string?[]> uses = (await session.QueryAsync(Columns, cancel))[0].Rows;
             IReadOnlyList<string?[]> all = (await session.QueryAsync("SELECT seqrelid::regclass::text FROM pg_sequence", cancel))[0].Rows;

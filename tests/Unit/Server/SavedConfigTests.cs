@@ -137,6 +137,14 @@ public sealed class SavedConfigTests : IDisposable
         Assert.Equal((false, "warn", null), (config.HttpEnabled, config.LogLevel, config.InstanceName));
     }
 
+    [Fact]
+    public void Tiers_without_settings_are_saved()
+    {
+        InstanceConfig config = Load("cluster:\n  name: books\n  tier:\n    storage: {}\n    cold: {}\ninstance:\n  tier: cold\n");
+
+        Assert.Equal(["storage", "cold"], Load(ConfigYaml.Of(config)).TierSettings.Keys);
+    }
+
     private InstanceConfig Load(string yaml, string form = "plain")
     {
         File.WriteAllBytes(Path.Combine(directory, "picodata.yaml"), SavedForms.Of(yaml, form));
