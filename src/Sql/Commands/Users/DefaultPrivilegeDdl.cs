@@ -105,14 +105,15 @@ internal static class DefaultPrivilegeDdl
         CatalogSnapshot before, CatalogSnapshot now, HashSet<uint> own) =>
     [
         .. now.Relations.Where(one => own.Contains(one.Oid) && before.FindRelation(one.Oid) is null && !NumbersHidden(now, one))
+            .Where(one => one.Schema != LargeObjectEntry.Schema)
             .Select(relation => (relation is SequenceDef ? DefaultPrivileges.Sequences : DefaultPrivileges.Tables, relation.SchemaOid,
                 AccessObject.Of(relation))),
         .. now.StoredFunctions.Where(function => own.Contains(function.Oid) && before.StoredRoutines.Find(function.Oid) is null).Select(
             function => (DefaultPrivileges.Routines, function.SchemaOid, function.AsObject)),
         .. now.Routines.Where(routine => own.Contains(routine.Oid) && before.RoutineIn(routine.Schema.Oid, routine.Name) is null).Select(
             routine => (DefaultPrivileges.Routines, routine.Schema.Oid, AccessObject.Of(routine))),
-        .. now.Schemas.Where(schema => own.Contains(schema.Oid) && !schema.IsTemporary && before.FindSchema(schema.Oid) is null).Select(
-            schema => (DefaultPrivileges.Schemas, 0u, AccessObject.Of(schema))),
+        .. now.Schemas.Where(schema => own.Contains(schema.Oid) && !schema.IsTemporary && before.FindSchema(schema.Oid) is null)
+            .Where(schema => schema.Name != LargeObjectEntry.Schema).Select(schema => (DefaultPrivileges.Schemas, 0u, AccessObject.Of(schema))),
     ];
 
     private static bool NumbersHidden(CatalogSnapshot catalog, Relation relation) =>

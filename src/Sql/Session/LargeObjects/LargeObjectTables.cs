@@ -44,8 +44,17 @@ internal sealed class LargeObjectTables(IRoutineSession session)
     public uint NextOid() => (uint)Run($"SELECT nextval('{Oids}')")[0][0].AsInt;
 
     /// <summary>False if the oid is in use.</summary>
-    public bool TryAdd(uint oid, uint owner) =>
-        Run($"INSERT INTO {Objects} VALUES ($1, $2, '{{}}', '{{}}') ON CONFLICT DO NOTHING RETURNING oid", oid, owner).Count > 0;
+    public bool TryAdd(uint oid, uint owner)
+    {
+        if (Run($"INSERT INTO {Objects} VALUES ($1, $2, '{{}}', '{{}}') ON CONFLICT DO NOTHING RETURNING oid", oid, owner) is [])
+        {
+            return false;
+        }
+
+        // An unlink under REPEATABLE READ can leave pages, and so can the refill of a lost replicaset.
+        Run($"DELETE FROM {Pages} WHERE oid = $1", oid);
+        return true;
+    }
 
     public LargeObjectEntry? Find(uint oid, bool locks) =>
         Exist && Run($"SELECT * FROM {Objects} WHERE oid = $1{(locks ? " FOR UPDATE" : "")}", oid) is [var row]

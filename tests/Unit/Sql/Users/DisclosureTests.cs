@@ -76,7 +76,9 @@ public sealed class DisclosureTests
         await using SqlServer server = await SqlServer.StartAsync();
         await server.RunAsync(
             "create user app; grant pg_read_all_data, pg_write_all_data to app; grant write table to app; grant alter table to app; "
-            + "grant drop table to app; grant create table to app; select lo_from_bytea(4201, 'secret')");
+            + "grant drop table to app; grant create table to app; alter default privileges grant all on tables to app; "
+            + "alter default privileges grant all on sequences to app; alter default privileges grant all on schemas to app; "
+            + "select lo_from_bytea(4201, 'secret')");
         await using SqlClient app = server.LogIn("app");
         Assert.Null(await app.TryAsync(sql, SqlStates.InsufficientPrivilege));
         Assert.Equal("(own)", await app.RunAsync("select encode(lo_get(lo_from_bytea(0, 'own')), 'escape')"));
@@ -167,5 +169,18 @@ public sealed class DisclosureTests
         Assert.Contains("granted and revoked together", Assert.Single(admin.Notices));
         Assert.Equal("(write)", await admin.RunAsync("select privilege from _pico_privilege where object_id >= 1024"));
         Assert.Null(await admin.TryAsync("grant select (a) on t to bob", SqlStates.FeatureNotSupported));
+    }
+
+    [Fact]
+    public async Task A_new_large_object_has_no_pages_of_an_earlier_one()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("select lo_create(4201)");
+        await using SqlClient late = server.Connect();
+        await late.RunAsync("begin isolation level repeatable read; select count(*) from pg_largeobject_metadata");
+        await server.RunAsync("select lo_put(4201, 0, 'secret')");
+        await late.RunAsync("select lo_unlink(4201); commit");
+
+        Assert.Equal("(0)", await server.RunAsync("select length(lo_get(lo_create(4201)))"));
     }
 }
