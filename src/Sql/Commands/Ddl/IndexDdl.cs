@@ -144,12 +144,21 @@ internal static class IndexDdl
             : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name)
                 is not { Kind: RelationKind.Table or RelationKind.MaterializedView };
         return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position)
-            : [.. from table in catalog.Relations.OfType<TableDef>() from index in table.ComputedIndexes where IsMeant(table, index) select (table, index)];
+            : [.. from table in catalog.Relations.OfType<TableDef>()
+                  from index in table.ComputedIndexes
+                  where IsMeant(table, index)
+                  orderby catalog.PartitionOf(table)?.Upwards.Count() ?? 0
+                  select (table, index)];
+
+        bool IsAtOrBelow(TableIndex index, (TableDef Table, TableIndex Index) named) => index == named.Index
+            || (catalog.PartitionOf(named.Table) is { } parent
+                && PartitionIndexes.Below(parent, named.Index).Any(below => below.Index == index));
 
         bool IsMeant(TableDef table, TableIndex index) => statement.Kind switch
         {
-            ObjectKind.Index => index == catalog.FindIndex(name.Schema, name.Name)!.Value.Index,
-            ObjectKind.Table => table == catalog.FindRelation(name.Schema, name.Name),
+            ObjectKind.Index => IsAtOrBelow(index, catalog.FindIndex(name.Schema, name.Name)!.Value),
+            ObjectKind.Table => (catalog.PartitionOf(table)?.Upwards.Select(above => above.Table) ?? [table])
+                .Contains(catalog.FindRelation(name.Schema, name.Name)),
             ObjectKind.Schema => table.SchemaOid == catalog.FindSchema(name.Name)!.Oid,
             _ => !catalog.SchemaOf(table).IsTemporary,
         };

@@ -194,4 +194,21 @@ public sealed class PartitionStorageTests : IAsyncLifetime
     /// <summary>The partitions that a plan scans, of those whose lines have the word.</summary>
     private static string Scanned(string plan, string word) =>
         string.Join(' ', Regex.Matches(plan, $@"Scan on (t\d).*\({word}").Select(match => match.Groups[1].Value));
+
+    [Theory]
+    [InlineData("REINDEX TABLE t")]
+    [InlineData("REINDEX INDEX by_f")]
+    public async Task Reindex_reaches_the_partitions(string reindex)
+    {
+        await client.RunAsync("""
+            CREATE FUNCTION f(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n; END';
+            CREATE INDEX by_f ON t (f(k));
+            CREATE OR REPLACE FUNCTION f(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n + 1000; END'
+            """);
+        Assert.NotEqual("(500)", await client.RunAsync("SELECT k FROM t WHERE f(k) = 1500"));
+
+        await client.RunAsync(reindex);
+
+        Assert.Equal("(500)", await client.RunAsync("SELECT k FROM t WHERE f(k) = 1500"));
+    }
 }
