@@ -25,14 +25,29 @@ internal sealed class DdlRunner(
     });
 
     /// <summary>Runs a change and returns its command tag. The client gets only the notices of the last attempt.</summary>
-    public async ValueTask<string> RunAsync(Statement statement, Func<DdlContext, string> run)
-    {
-        if ((transaction.IsReadOnly && transaction.InBlock) || instance.IsStandby)
-        {
-            throw new DbException(
-                SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction");
-        }
+    public ValueTask<string> RunAsync(Statement statement, Func<DdlContext, string> run) =>
+        (transaction.IsReadOnly && transaction.InBlock) || instance.IsStandby
+            ? ValueTask.FromException<string>(new DbException(
+                SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction"))
+            : ChangeAsync(statement, run);
 
+    /// <summary>Drops the tables with ON COMMIT DROP, just before the commit. The user and the modes of that moment do not matter.</summary>
+    public async ValueTask DropAtCommitAsync()
+    {
+        uint[] spaces = [.. transaction.DropAtCommit];
+        transaction.DropAtCommit.Clear();
+        foreach (uint space in spaces)
+        {
+            if (transaction.Catalog.Catalog.FindTableBySpace(space) is { } table)
+            {
+                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Schema, table.Name])], true, true);
+                await ChangeAsync(drop, context => DropDdl.AtCommit(context, space)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async ValueTask<string> ChangeAsync(Statement statement, Func<DdlContext, string> run)
+    {
         HasRun = true;
         int doubts = 0;
         List<SpreadTable> forgotten = [];
@@ -89,21 +104,6 @@ internal sealed class DdlRunner(
             }
 
             await runner.WaitLockAsync(wait);
-        }
-    }
-
-    /// <summary>Drops the tables with ON COMMIT DROP, just before the commit.</summary>
-    public async ValueTask DropAtCommitAsync()
-    {
-        uint[] spaces = [.. transaction.DropAtCommit];
-        transaction.DropAtCommit.Clear();
-        foreach (uint space in spaces)
-        {
-            if (transaction.Catalog.Catalog.FindTableBySpace(space) is { } table)
-            {
-                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Schema, table.Name])], true, true);
-                await RunAsync(drop, context => DropDdl.Run(context, drop)).ConfigureAwait(false);
-            }
         }
     }
 

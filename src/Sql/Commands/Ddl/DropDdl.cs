@@ -87,6 +87,25 @@ internal static class DropDdl
         context.Notice(SqlStates.SuccessfulCompletion, $"{kind} \"{name.Name}\" does not exist, skipping");
     }
 
+    /// <summary>
+    /// Drops a table with ON COMMIT DROP, and returns the tag. Its schema goes too if that is empty then, because a session with a
+    /// temporary schema has no direct statements.
+    /// </summary>
+    public static string AtCommit(DdlContext context, uint spaceId)
+    {
+        context.Gate.RequireNothing();
+        TableDef table = context.Catalog.FindTableBySpace(spaceId)!;
+        context.LockDefinition(table);
+        Cascade(context, table);
+        context.Reload();
+        if (KindRules.SchemaMembers.All(kind => !kind.In(context.Catalog, table.SchemaOid).Any()))
+        {
+            SchemaDdl.Delete(context, context.Catalog.Path.Temporary!);
+        }
+
+        return "DROP TABLE";
+    }
+
     /// <summary>Drops a relation with all that depends on it. The caller has asked for the right.</summary>
     public static void Cascade(DdlContext context, Relation relation)
     {

@@ -96,6 +96,26 @@ public sealed class WithoutEffectTests
         Assert.Equal("(0)", await client.RunAsync("select count(*) from x"));
     }
 
+    [Theory]
+    [InlineData("select fill()")]
+    [InlineData("begin; select fill(); set transaction read only; commit")]
+    public async Task A_table_on_commit_drop_needs_no_right_of_the_user_who_commits(string sql)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("""
+            create user bob;
+            create function fill() returns void language plpgsql security definer as $$
+            begin create temp table scratch (a int) on commit drop; insert into scratch values (1); end $$;
+            grant execute on function fill to bob
+            """);
+        await using SqlClient bob = server.LogIn("bob");
+
+        await bob.RunAsync(sql);
+        await bob.RunAsync(sql);
+
+        Assert.Equal("(0)", await server.RunAsync("select count(*) from pg_class where relname = 'scratch'"));
+    }
+
     private static string[] Lines(string file) => [.. File.ReadAllLines(Path.Combine(Here(), file)).Where(line => line.Length > 0 && !line.StartsWith('#'))];
 
     private static string Here([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
