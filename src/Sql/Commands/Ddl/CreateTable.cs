@@ -152,6 +152,11 @@ internal sealed class CreateTable
             throw new DbException(SqlStates.FeatureNotSupported, "global tables cannot be UNLOGGED");
         }
 
+        if (statement.Distribution is { IsGlobal: true, Tier: not null })
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, "IN TIER has no effect here: every replicaset has a copy of a global table");
+        }
+
         tier = statement.Distribution is { IsGlobal: true } ? null : ChosenTier();
     }
 
@@ -159,7 +164,7 @@ internal sealed class CreateTable
     private TableTier ChosenTier()
     {
         string? named = statement.Distribution?.Tier;
-        if (named is null && (statement.IsUnlogged || statement.IsTemporary))
+        if (named is null ? statement.IsUnlogged || statement.IsTemporary : named == context.HomeTier && statement.PartitionOf is not null)
         {
             return context.Tiers.First(one => one.Name == context.HomeTier);
         }
@@ -383,6 +388,12 @@ internal sealed class CreateTable
         bool isUnlogged = statement.IsUnlogged || statement.IsTemporary;
         bool hasKey = columns[key![0].Ordinal].Name != ColumnDef.RowIdName;
         Distribution distribution = DistributionOf();
+        if (tier is not null && statement.Distribution?.Tier is null && !IsPlaced && HasUniqueKeyWithout(distribution.Columns))
+        {
+            // The keys are written by the rules of their tier, so this cannot wait for CheckTier.
+            (tier, distribution) = (context.Tiers.First(one => one.Name == context.HomeTier), distribution with { Tier = context.HomeTier });
+        }
+
         key = hasKey || isUnlogged ? key : RowIdKey.Parts(context, columns, key[0].Ordinal, distribution.Columns);
         MemberVersions.RequireTypes(context.Transaction, columns);
         context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), isUnlogged, columns));
@@ -422,6 +433,12 @@ internal sealed class CreateTable
             CheckTier(distribution, isUnlogged);
         }
     }
+
+    private bool HasUniqueKeyWithout(IEnumerable<int> ordinals) =>
+        uniques.Select(unique => unique.Parts.Select(part => columns[part.Ordinal].Name))
+            .Concat(imagedKeys.Select(unique => unique.Columns.Select(item => columns[KeyColumn(item, columns)].Name)))
+            .Concat(statement.Likes.SelectMany(like => TableLike.UniqueKeys(context, like)))
+            .Any(names => ordinals.Select(ordinal => columns[ordinal].Name).Except(names).Any());
 
     /// <summary>A placement overrides the tier.</summary>
     private bool IsPlaced => context.Catalog.Namespaces.ReplicasetOf(context.Schema) is not null;

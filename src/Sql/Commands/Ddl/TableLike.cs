@@ -27,6 +27,12 @@ internal static class TableLike
         return statement with { Columns = columns, Constraints = constraints };
     }
 
+    /// <summary>The names of the columns of each unique index that <see cref="Finish"/> adds.</summary>
+    public static IEnumerable<IEnumerable<string>> UniqueKeys(DdlContext context, LikeClause like) =>
+        context.Find(like.Source) is not TableDef source ? []
+        : Indexes(source, like).Where(index => index is { IsUnique: true, IsPrimary: false, IsConstraint: false })
+            .Select(index => index.Keys.Where(key => key.Text is null).Select(key => source.Columns[key.Ordinal].Name));
+
     /// <summary>Gives the new table the indexes that are no constraints, and the comments of columns.</summary>
     public static void Finish(DdlContext context, string name, LikeClause like)
     {

@@ -208,6 +208,7 @@ internal sealed class TemporarySchemas(
             return committed.Load(transaction);
         })
         {
+            Shards = options.Shards,
             Tiers = committed.Tiers,
             HomeTier = options.Tier,
             Notice = (_, _) => { },
