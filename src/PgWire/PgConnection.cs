@@ -165,25 +165,21 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
 
     /// <summary>Starts the clock of idle time limits before a wait between messages; <see cref="StopIdleClock"/> stops it.</summary>
     /// <param name="mayBeDirect">The client's instance may be running its rounds. That has an <see cref="IdleClock"/> then.</param>
-    public bool StartIdleClock(ISqlSession session, bool mayBeDirect = false)
+    public bool StartIdleClock(IdleLimit limit, bool mayBeDirect)
     {
-        TimeSpan limit = session.IdleTimeLimit;
-        if (limit <= TimeSpan.Zero)
+        if (!limit.Exists)
         {
             return false;
         }
 
-        DbException reason = session.Status == TransactionStatus.Idle
-            ? IdleTooLong()
-            : new DbException(SqlStates.IdleInTransactionSessionTimeout, "terminating connection due to idle-in-transaction timeout");
-        _idleTimer = service.Time.CreateTimer(_ => Expire(), null, limit, Timeout.InfiniteTimeSpan);
+        _idleTimer = service.Time.CreateTimer(_ => Expire(), null, limit.Time, Timeout.InfiniteTimeSpan);
         return true;
 
         void Expire()
         {
             if (!(mayBeDirect && service.Options.AreRelaysCurrent()))
             {
-                Terminate(reason);
+                Terminate(limit.Error());
             }
         }
     }
@@ -201,8 +197,6 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             Abort();
         }
     }
-
-    private static DbException IdleTooLong() => new(SqlStates.IdleSessionTimeout, "terminating connection due to idle-session timeout");
 
     private async Task ServeAsync(ConnectionOpening opening)
     {
@@ -295,7 +289,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
             Startup = opened.Packet,
             Address = Address,
             Interrupt = Waker,
-            WasIdleTooLong = () => Terminate(IdleTooLong()),
+            WasIdleTooLong = limit => Terminate(limit.Error()),
             Reopen = cancel => service.Options.Router!.OpenAsync(
                 SessionPlace.Anywhere, service.Options.TrustedUser, OriginOf(opened), cancel, RelayKind.Resumed),
         };

@@ -131,8 +131,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
     }
 
+    private IdleLimit IdleLimit => Direct?.Client.LimitOfBlock ?? new(session.IdleTimeLimit, session.Status != TransactionStatus.Idle);
+
     /// <summary>Most waits have nothing to flush and no time limit, and so need no async frame of their own.</summary>
-    private ValueTask WaitAsync() => writer.Pending == 0 && session.IdleTimeLimit <= TimeSpan.Zero ? FillAsync() : FlushAndWaitAsync();
+    private ValueTask WaitAsync() => writer.Pending == 0 && !IdleLimit.Exists ? FillAsync() : FlushAndWaitAsync();
 
     private ValueTask FillAsync()
     {
@@ -150,8 +152,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             await _output.FlushAsync(default).ConfigureAwait(false);
         }
 
-        bool clock = Direct is not ({ Client.InBlock: true } or { Client.IsPrompted: true })
-            && connection.StartIdleClock(session, RestingNotes is { HasProfile: true });
+        bool clock = Direct is not { Client.IsPrompted: true } && connection.StartIdleClock(IdleLimit, RestingNotes is { HasProfile: true });
         await FillAsync().ConfigureAwait(false);
         if (clock)
         {
@@ -163,7 +164,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask WaitInBlockAsync(HomeClient direct)
     {
-        (WakeableWait wait, bool clock) = (direct.Wait, false);
+        WakeableWait wait = direct.Wait;
         wait.Begin(connection.FillAsync());
         try
         {
@@ -173,7 +174,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 if (wait.TakeWake() && direct.Client.IsDue && !direct.Client.TryExpireCopy())
                 {
                     await direct.TellAsync(HomeReason.Idle).ConfigureAwait(false);
-                    (_isAtRest, clock) = (false, connection.StartIdleClock(session));
+                    _isAtRest = false;
                 }
             }
             while (!wait.HasEnded);
@@ -189,10 +190,6 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         wait.End();
-        if (clock)
-        {
-            connection.StopIdleClock();
-        }
     }
 
     /// <summary>

@@ -50,8 +50,7 @@ internal sealed class BlockWatcher(DirectStatements direct, RoundStopper rounds)
     }
 
     /// <summary>A block cannot be handed over while an answer is streaming. Its parts are kept alive until then.</summary>
-    private bool NeedsHome(ClientBlock open) => !rounds.IsStreaming
-        && (wanted?.Id == open.State.Id || (!rounds.IsRunning && open.Profile.LimitsIdleTime(open.State)));
+    private bool NeedsHome(ClientBlock open) => !rounds.IsStreaming && wanted?.Id == open.State.Id;
 
     private void Check()
     {

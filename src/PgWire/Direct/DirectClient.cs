@@ -57,6 +57,9 @@ internal sealed class DirectClient : IDisposable
 
     public bool InBlock => Block is not null;
 
+    /// <summary>How long the client may be idle in its block; null when it has none.</summary>
+    public IdleLimit? LimitOfBlock => Block is { } open ? new IdleLimit(open.Profile.IdleLimitIn(open.State), InBlock: true) : null;
+
     /// <summary>What ReadyForQuery says after an answer.</summary>
     public TransactionStatus Status =>
         Block is not { } open ? TransactionStatus.Idle : open.State.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;

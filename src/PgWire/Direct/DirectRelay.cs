@@ -34,9 +34,9 @@ internal sealed partial class DirectRelay(
     public Stream Upstream => home.Stream;
 
     /// <summary>Ends the connection. Called on any thread.</summary>
-    public required Action WasIdleTooLong { get; init; }
+    public required Action<IdleLimit> WasIdleTooLong { get; init; }
 
-    private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, EndIfIdle);
+    private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, IsIdle, WasIdleTooLong);
 
     /// <summary>Interrupts the read of the client's bytes, on any thread. Null when the client's stream would not survive that.</summary>
     public required Action? Interrupt { get; init; }
@@ -111,9 +111,9 @@ internal sealed partial class DirectRelay(
                 Client.Stop(forGood: false);
             }
 
-            if (home.Messages.LastRest is { } next && !ReferenceEquals(next, rest))
+            if (home.Messages.LastRest is { } next && !ReferenceEquals(next, rest) && !Client.InBlock)
             {
-                Idle.Restart(next.Profile);
+                Idle.Restart(new IdleLimit(next.Profile?.IdleLimitIn(block: null) ?? TimeSpan.Zero));
             }
 
             traced?.Answered(rounds += home.Messages.Rounds - before);
@@ -147,7 +147,7 @@ internal sealed partial class DirectRelay(
     {
         int length;
         byte[] answer;
-        SessionProfile profile;
+        IdleLimit limit;
         TransactionStatus? status;
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
@@ -160,7 +160,7 @@ internal sealed partial class DirectRelay(
 
             (length, answer, status) = (round.Messages.Length, given, round.IsOpen ? null : Client.Status);
             ForgetReplaced(home);
-            Idle.Restart(profile = Client.Untold.ApplyTo(session).Profile);
+            Idle.Restart(limit = Client.LimitOfBlock ?? new IdleLimit(Client.Untold.ApplyTo(session).Profile.IdleLimitIn(block: null)));
         }
         finally
         {
@@ -188,7 +188,7 @@ internal sealed partial class DirectRelay(
         Client.NoteSent();
 
         // The client may have been slow to read.
-        Idle.Restart(profile);
+        Idle.Restart(limit);
         turn.Release();
         return length;
     }
@@ -210,13 +210,9 @@ internal sealed partial class DirectRelay(
         }
     }
 
-    private void EndIfIdle()
-    {
-        if (stepping.CurrentCount > 0 && turn.CurrentCount > 0 && home.Rest is not null && Client is { InBlock: false, IsPrompted: false })
-        {
-            WasIdleTooLong();
-        }
-    }
+    /// <summary>The time of a block runs on when it is handed over, until the client sends something.</summary>
+    private bool IsIdle(IdleLimit limit) => stepping.CurrentCount > 0 && turn.CurrentCount > 0 && !Client.IsPrompted
+        && (limit.InBlock || (home.Rest is not null && !Client.InBlock));
 
     /// <summary>A session's unnamed statement is out of date once a direct round has replaced it.</summary>
     private void ForgetReplaced(HomeLine line)
@@ -252,10 +248,9 @@ internal sealed partial class DirectRelay(
     private async ValueTask<long> PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        Idle.Restart(default);
         while (resuming is { } session)
         {
-            // The client is not idle, although the last session was.
-            Idle.Restart(null);
             stepping.Release();
             await session.WaitAsync(cancel).ConfigureAwait(false);
             await stepping.WaitAsync(cancel).ConfigureAwait(false);

@@ -70,6 +70,9 @@ internal sealed class DirectRound
     /// <summary>The existing statements that it closes before it does anything else; null for none.</summary>
     public List<string>? Closed { get; private set; }
 
+    /// <summary>True when it closes the unnamed statement just before its Sync.</summary>
+    public bool ClosesUnnamed { get; private set; }
+
     /// <summary>The number of its Close messages for statements.</summary>
     public int Closes { get; private set; }
 
@@ -185,7 +188,7 @@ internal sealed class DirectRound
                 return query.IsAtEnd;
             }
 
-            if (type == 'S' || !TryAdd((char)type, body))
+            if (type == 'S' || ClosesUnnamed || !TryAdd((char)type, body))
             {
                 return type == 'S' && body.IsEmpty && IsComplete();
             }
@@ -216,6 +219,9 @@ internal sealed class DirectRound
             case ('D', 'S'):
                 describes = true;
                 return TextOf(NameIn(ref message)) is not null;
+            case ('C', 'S') when body.Span is [_, 0]:
+                Closes++;
+                return ClosesUnnamed = true;
             case ('C', 'S') when mayName && Steps.Count == 0 && !describes && body.Span is [_, not 0, ..]:
                 TryClose(NameIn(ref message));
                 message.End();

@@ -1,36 +1,37 @@
-using Picodata.Sql;
-
 namespace Picodata.PgWire;
 
 /// <summary>
-/// Keeps <c>idle_session_timeout</c> at the client's instance. The session cannot do that, because it does not hear of direct rounds.
+/// Keeps the limits of idle time at the client's instance. The session cannot do that, because it does not hear of direct rounds.
 /// Thread-safe.
 /// </summary>
-/// <param name="expire">Called on any thread when the time is up. It has to check that the client is still idle.</param>
-internal sealed class IdleClock(TimeProvider time, Action expire) : IDisposable
+/// <param name="isIdle">Asked on any thread when the time is up. No restart can come between.</param>
+/// <param name="expire">Ends the connection.</param>
+internal sealed class IdleClock(TimeProvider time, Func<IdleLimit, bool> isIdle, Action<IdleLimit> expire) : IDisposable
 {
+    /// <summary>A block holds locks, so a client that was busy at the end of its time is looked at again.</summary>
+    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock gate = new();
-    private TimeSpan limit;
+    private IdleLimit limit;
     private long idleSince;
     private volatile ITimer? timer;
 
     /// <summary>Call this when the client has got the end of an answer.</summary>
-    /// <param name="current">The session's profile; null when the session keeps the time itself.</param>
-    public void Restart(SessionProfile? current)
+    /// <param name="next">The default stops the clock.</param>
+    public void Restart(IdleLimit next)
     {
-        TimeSpan next = current?.IdleLimit ?? TimeSpan.Zero;
-        if (next == TimeSpan.Zero && timer is null)
+        if (!next.Exists && timer is null)
         {
             return;
         }
 
         lock (gate)
         {
-            if ((limit = next) > TimeSpan.Zero)
+            if ((limit = next).Exists)
             {
                 idleSince = time.GetTimestamp();
                 timer ??= time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-                timer.Change(limit, Timeout.InfiniteTimeSpan);
+                timer.Change(limit.Time, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -39,21 +40,28 @@ internal sealed class IdleClock(TimeProvider time, Action expire) : IDisposable
 
     private void Look()
     {
+        IdleLimit reached;
         lock (gate)
         {
-            if (limit <= TimeSpan.Zero)
+            if (!(reached = limit).Exists)
             {
                 return;
             }
 
             // A timer may fire a little early, or just before a restart.
-            if (limit - time.GetElapsedTime(idleSince) is { Ticks: > 0 } left)
+            if (limit.Time - time.GetElapsedTime(idleSince) is { Ticks: > 0 } left)
             {
                 timer!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
                 return;
             }
+
+            if (!isIdle(limit))
+            {
+                timer!.Change(limit.InBlock ? LookAgain : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                return;
+            }
         }
 
-        expire();
+        expire(reached);
     }
 }

@@ -110,9 +110,12 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
 
     private static bool IsAlone(KeyFinder keys) => keys is { Found: [{ ReadsClient: false }], HasCommands: false };
 
-    /// <summary>Such a round still runs at the holder of a lease, because rights and functions must be current.</summary>
-    private static bool UsesOnlySession(KeyFinder keys) =>
-        !keys.HasHomeCommands && keys.Found.TrueForAll(statement => !statement.MayUseRows && !statement.Draws);
+    /// <summary>
+    /// Such a round still runs at the holder of a lease, because rights and functions must be current. A command that needs more says so
+    /// when it runs.
+    /// </summary>
+    private static bool UsesOnlySession(KeyFinder keys) => keys is { BeginsBlock: false, HasCalls: false }
+        && keys.Found.TrueForAll(statement => !statement.MayUseRows && !statement.Draws);
 
     /// <summary>Gives the statement that was found last its parameters.</summary>
     private static HomeReason? Bind(RentedSession session, ReadOnlySpan<byte> binding)
@@ -137,13 +140,14 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
     private RoundRoute RouteOfDescription(KeyFinder keys, DirectRequest request)
     {
         // The home keeps a literal such as 'now' from Parse until Bind.
-        if (keys.Found is not [{ IsOfMoment: false } statement])
+        if (keys.Found is [{ IsOfMoment: true }])
         {
-            return new RoundRoute(keys.Found is [] ? HomeReason.Command : HomeReason.Function);
+            return new RoundRoute(HomeReason.Function);
         }
 
+        string? placed = keys.Found is [{ Tables: [var table, ..] }] ? table.Replicaset : keys.DatabasePlace;
         DirectOwner? holder = places.Nearest is { IsHere: true } here ? here
-            : (statement.Tables is [var table, ..] ? table.Replicaset : keys.DatabasePlace) is { } placed ? places.PrimaryOf(placed)
+            : placed is not null ? places.PrimaryOf(placed)
             : LastOwnerOf(request.Block) ?? places.Nearest;
         return new RoundRoute(holder is null ? HomeReason.Unavailable : null) { Owner = holder };
     }

@@ -15,10 +15,7 @@ internal sealed class RoundStopper(DirectStatements direct, StreamedAnswer strea
     private (DirectOwner? Owner, DirectRequest Request)? sent;
 
     private HomeReason? reason;
-    private volatile bool isRunning;
     private bool isAbandoned;
-
-    public bool IsRunning => isRunning;
 
     /// <inheritdoc cref="StreamedAnswer.HasBegun"/>
     public bool IsStreaming => stream.HasBegun;
@@ -28,7 +25,7 @@ internal sealed class RoundStopper(DirectStatements direct, StreamedAnswer strea
         stream.Reset();
         lock (gate)
         {
-            (isRunning, reason) = (true, isAbandoned ? HomeReason.Error : null);
+            reason = isAbandoned ? HomeReason.Error : null;
         }
     }
 
@@ -55,7 +52,7 @@ internal sealed class RoundStopper(DirectStatements direct, StreamedAnswer strea
     {
         lock (gate)
         {
-            (isRunning, sent) = (false, null);
+            sent = null;
             return reason;
         }
     }

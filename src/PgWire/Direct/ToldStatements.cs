@@ -6,7 +6,7 @@ namespace Picodata.PgWire;
 internal sealed class ToldStatements
 {
     /// <summary>Further statements run at the home: the other instance keeps the texts, and counts them in nobody's memory.</summary>
-    private const int MostStatements = 512, MostCharacters = 2 << 20;
+    private const int MostStatements = 4096, MostCharacters = 2 << 20;
 
     private readonly Dictionary<string, StatementText> told = new(StringComparer.Ordinal);
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
@@ -49,7 +49,8 @@ internal sealed class ToldStatements
         }
     }
 
-    private static int LengthOf(string name, StatementText? text) => text is null ? 0 : name.Length + text.Text.Sql.Length;
+    private static int LengthOf(string name, StatementText? text) =>
+        text is null ? 0 : name.Length + text.Text.Sql.Length + (text.Text.ParameterOids!.Length * sizeof(uint) / sizeof(char));
 
     private void Tell(DirectHandover session, string name, FrameWriter writer)
     {

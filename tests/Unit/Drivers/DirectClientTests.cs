@@ -112,8 +112,11 @@ public sealed class DirectClientTests : IAsyncLifetime
     [Fact]
     public async Task A_batch_that_changes_the_search_path_is_not_routed_by_the_old_one()
     {
-        Assert.Null(await RunAsync($"begin; set local search_path = other; {Write}"));
-        Assert.Empty(owners.Requests);
+        owners.Nearest = owners.Find("near");
+
+        await RunAsync($"begin; set local search_path = other; {Write}");
+
+        Assert.Equal(("near", true), owners.Requests.Select(sent => (sent.To, sent.Request.MayTravel)).Single());
     }
 
     [Fact]
@@ -133,8 +136,8 @@ public sealed class DirectClientTests : IAsyncLifetime
     [Theory]
     [InlineData(true, false, false)]
     [InlineData(false, false, true)]
-    [InlineData(true, true, true)]
-    public async Task An_idle_block_is_due_when_an_owner_says_so_or_its_idle_time_is_limited(bool mayStay, bool hasLimit, bool isDue)
+    [InlineData(true, true, false)]
+    public async Task An_idle_block_is_due_only_when_an_owner_says_so(bool mayStay, bool hasLimit, bool isDue)
     {
         BlockSetting[] settings = hasLimit ? [new("idle_in_transaction_session_timeout", "9000")] : [];
         owners.Replies.Enqueue(new DirectReply(Updated) { Block = Begun with { Settings = settings } });
@@ -144,7 +147,8 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         owners.Clock.Advance(owners.BlockTime);
 
-        Assert.Equal(hasLimit ? [] : [("a", PartAction.Watch, 0)], owners.Actions);
+        Assert.Equal([("a", PartAction.Watch, 0)], owners.Actions);
+        Assert.Equal(TimeSpan.FromSeconds(hasLimit ? 9 : 0), client.LimitOfBlock?.Time);
         Assert.Equal(isDue, client.IsDue);
     }
 
@@ -301,7 +305,7 @@ public sealed class DirectClientTests : IAsyncLifetime
 
         public IDirectRows? ReplicaRows => null;
 
-        public DirectOwner? Nearest => null;
+        public DirectOwner? Nearest { get; set; }
 
         public DirectOwner? Home => null;
 

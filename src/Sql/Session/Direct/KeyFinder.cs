@@ -39,11 +39,8 @@ public sealed class KeyFinder
     /// <summary>True when one of these begins a block.</summary>
     public bool BeginsBlock { get; private set; }
 
-    /// <summary>True when one of these is CALL or DO. Their keys show only when they run.</summary>
+    /// <summary>True when one of these is CALL or DO, or follows a change of the search path. Their keys show only when they run.</summary>
     public bool HasCalls { get; private set; }
-
-    /// <summary>True when one of these probably needs more than the session's settings, if it runs outside of a block.</summary>
-    public bool HasHomeCommands { get; private set; }
 
     /// <summary>True when one of these is a SET that outlasts its transaction.</summary>
     public bool ChangesSession { get; private set; }
@@ -65,9 +62,8 @@ public sealed class KeyFinder
 
     /// <summary>Adds the statements of a text. Returns why they need the home; null when no reason is known. It may throw.</summary>
     /// <param name="name">That of a named prepared statement; else null.</param>
-    public ValueTask<HomeReason?> AddAsync(DirectText text, string? name) => changesPath ? new(HomeReason.Command)
-        : name is not null && statements.Find(text) is { } kept ? new(Add(kept.Planned))
-        : PlanAndAddAsync(text, name);
+    public ValueTask<HomeReason?> AddAsync(DirectText text, string? name) =>
+        !changesPath && name is not null && statements.Find(text) is { } kept ? new(Add(kept.Planned)) : PlanAndAddAsync(text, name);
 
     /// <summary>Why the home has to run a round for which a call has thrown. Null for an internal error.</summary>
     public HomeReason? RefusalAfter(Exception error) =>
@@ -128,7 +124,7 @@ public sealed class KeyFinder
 
         (Deallocates, longBytes) = (null, 0);
         core.Work.Watch!.End();
-        HasCommands = BeginsBlock = HasCalls = HasHomeCommands = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
+        HasCommands = BeginsBlock = HasCalls = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
         MayStream = mayBeRefusedLate = HasOwnPlan = false;
     }
 
@@ -146,6 +142,11 @@ public sealed class KeyFinder
             hasLimit = true;
             // No cancel reaches the planning here.
             core.Work.Watch!.Begin(static age => age >= RoundWatch.LimitedTime ? HomeReason.TooLong : null);
+        }
+
+        if (changesPath)
+        {
+            return await AddParsedAsync(text, key: null).ConfigureAwait(false);
         }
 
         if (name is not null)
@@ -201,15 +202,13 @@ public sealed class KeyFinder
     {
         (HasCommands, MayStream) = (true, false);
         mayBeRefusedLate |= command is not (TransactionStatement or SetStatement { Scope: SetScope.Local });
-        HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement;
-        HasHomeCommands |= command is not (SetStatement or ResetStatement or ShowStatement or DiscardStatement or EmptyStatement
-            or CloseCursorStatement { Cursor: null } or UnlistenStatement { Channel: null } or DeallocateStatement { Name: null });
+        HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement || StatementKinds.IsData(command);
         ChangesSession |= command is SetStatement { Scope: SetScope.Session };
         SetsRole |= command is SetStatement set && SessionIdentity.Keeps(set.Name);
         BeginsBlock |= command is TransactionStatement { Verb: TransactionVerb.Begin or TransactionVerb.StartTransaction };
 
         // No command runs here, so later names would be looked up in the wrong schemas.
-        changesPath = command is SetStatement { Name: SessionPath.Setting };
+        changesPath |= command is SetStatement { Name: SessionPath.Setting };
     }
 
     private async ValueTask<HomeReason?> AddParsedAsync(DirectText text, string? key)
@@ -225,14 +224,14 @@ public sealed class KeyFinder
         Deallocates = script is [DeallocateStatement only] ? only.Name : null;
         foreach (Statement statement in script)
         {
-            if (changesPath)
+            if (changesPath && statement is CopyStatement)
             {
                 return HomeReason.Command;
             }
 
             PlannedStatement? copied =
                 statement is CopyStatement copy ? CopyCommand.StatementOf(copy, core.Transaction.Catalog.Catalog) : null;
-            if (!StatementKinds.IsData(copied?.Statement ?? statement))
+            if (changesPath || !StatementKinds.IsData(copied?.Statement ?? statement))
             {
                 AddCommand(statement);
                 continue;

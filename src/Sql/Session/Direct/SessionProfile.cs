@@ -13,6 +13,7 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
     private const string IdleBlockTimeout = "idle_in_transaction_session_timeout";
 
     private readonly int hash;
+    private readonly TimeSpan idleLimit, idleBlockLimit;
 
     /// <param name="bytes">The <see cref="Bytes"/> of a profile. The caller must not change them any more.</param>
     public SessionProfile(byte[] bytes)
@@ -23,7 +24,7 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
         hash = SameBytes.Instance.GetHashCode(bytes);
         InvalidatesStatements = SettingOf("pico_stmt_invalidation") is not null;
         MayPreferReplica = SettingOf("read_preference") is not null;
-        IdleLimit = TimeSpan.FromMilliseconds(double.Parse(SettingOf("idle_session_timeout") ?? "0", CultureInfo.InvariantCulture));
+        (idleLimit, idleBlockLimit) = (SpanOf(SettingOf("idle_session_timeout")), SpanOf(SettingOf(IdleBlockTimeout)));
     }
 
     /// <summary>For a request that needs no session.</summary>
@@ -43,9 +44,6 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
     /// <summary>False when <c>read_preference</c> has its default.</summary>
     public bool MayPreferReplica { get; }
 
-    /// <summary>The <c>idle_session_timeout</c>; zero for none.</summary>
-    public TimeSpan IdleLimit { get; }
-
     public ClientEncoding Encoding => field ??= SettingOf("client_encoding") is { } name ? ClientEncoding.Get(name) : ClientEncoding.Utf8;
 
     internal uint Login { get; }
@@ -54,9 +52,11 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
 
     internal List<(string Name, string Value)> Settings { get; } = [];
 
-    /// <summary>True when the home has to watch how long a block of this client is idle.</summary>
-    public bool LimitsIdleTime(BlockState block) =>
-        SettingOf(IdleBlockTimeout) is not null || block.Settings.Any(setting => setting.Name == IdleBlockTimeout);
+    /// <summary>How long the client may be idle; zero for any time.</summary>
+    /// <param name="block">Its open block, or null.</param>
+    public TimeSpan IdleLimitIn(BlockState? block) => block is null ? idleLimit
+        : Array.FindLast(block.Settings, static setting => setting.Name == IdleBlockTimeout).Value is { } own ? SpanOf(own)
+        : idleBlockLimit;
 
     public bool Equals(SessionProfile? other) => ReferenceEquals(this, other) || Bytes.AsSpan().SequenceEqual(other?.Bytes);
 
@@ -78,6 +78,9 @@ public sealed class SessionProfile : IEquatable<SessionProfile>
 
         return new SessionProfile(writer.ToArray());
     }
+
+    private static TimeSpan SpanOf(string? milliseconds) =>
+        milliseconds is null ? TimeSpan.Zero : TimeSpan.FromMilliseconds(double.Parse(milliseconds, CultureInfo.InvariantCulture));
 
     /// <summary>Null for a setting that has its default.</summary>
     private string? SettingOf(string name) => Settings.Find(setting => setting.Name == name).Value;

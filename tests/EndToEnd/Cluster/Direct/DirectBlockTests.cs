@@ -108,16 +108,19 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     }
 
     [Theory]
-    [InlineData("i1")]
-    [InlineData("i3")]
-    public async Task An_idle_block_meets_the_limit_of_its_session(string instance)
+    [InlineData("i1", "")]
+    [InlineData("i3", "")]
+    [InlineData("i1", "LOCK TABLE {t}; ")]
+    [InlineData("i3", "LOCK TABLE {t}; ")]
+    public async Task An_idle_block_meets_the_limit_of_its_session(string instance, string first)
     {
         string t = await cluster.TableAsync();
         await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
 
-        await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = 200");
+        await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = 600");
 
-        Assert.Equal(10, await cluster.AtHomeAsync($"UPDATE {t} SET n = n + 10 WHERE id = {Key} RETURNING n"));
+        Assert.Equal(10, await cluster.AtHomeAsync($"{first}UPDATE {t} SET n = n + 10 WHERE id = {Key} RETURNING n".Replace("{t}", t)));
+        Assert.Equal("25P03", (await Assert.ThrowsAsync<PostgresException>(() => client.WaitAsync())).SqlState);
     }
 
     [Theory]

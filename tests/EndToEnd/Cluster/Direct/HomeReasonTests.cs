@@ -13,6 +13,10 @@ public sealed class HomeReasonTests(DirectCluster cluster)
     /// <summary>Each replicaset has enough rows of <c>sample</c> for an estimate.</summary>
     private const string LargeWrite = "INSERT INTO {t} SELECT a.id FROM sample a, sample b ON CONFLICT DO NOTHING";
 
+    /// <summary>No statement is too large, but each replicaset's part is.</summary>
+    private static readonly string ManyWrites = string.Join('|', Enumerable.Range(1, 5)
+        .Select(part => $"INSERT INTO {{t}} SELECT {part}000000 + g FROM generate_series(1, 9000) g"));
+
     private static readonly (string Reason, string Messages)[] Transactions =
     [
         ("session", "SET direct_statements = off|SELECT n FROM {t} WHERE id = {key}"),
@@ -27,7 +31,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("error", "SELECT absent FROM {t} WHERE id = {key}"),
         ("too_long", "UPDATE {t} SET n = n WHERE id = {key} RETURNING repeat('x', 1100000)"),
         ("too_long", "BEGIN|" + LargeWrite),
-        ("idle", "SET idle_in_transaction_session_timeout = 9000|BEGIN|SELECT n FROM {t} WHERE id = {key}"),
+        ("idle", "BEGIN|" + ManyWrites),
         ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
     ];
 

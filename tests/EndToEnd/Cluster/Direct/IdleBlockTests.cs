@@ -20,6 +20,7 @@ public sealed class IdleBlockTests(DirectCluster cluster)
         {
             await cluster.AtHomeAsync($"DELETE FROM {t} WHERE id = {cluster.OtherKeys[0]}; UPDATE {t} SET n = 0");
             await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+            await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = '1min'");
             await RunAsync(client, $"INSERT INTO {t} VALUES ({cluster.OtherKeys[0]}, 10)");
             bool hasMoved = await Poll.TryUntilAsync(async () => await cluster.AtHomeAsync(WasDirect(client)) is false, 4, pauseMs: 200);
             await RunAsync(client, "COMMIT");
@@ -45,6 +46,23 @@ public sealed class IdleBlockTests(DirectCluster cluster)
         await RunAsync(client, "COMMIT");
         await waiting;
         Assert.Equal(1L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
+    [Theory]
+    [InlineData("i1", "SELECT n FROM {t} WHERE id = {key}")]
+    [InlineData("i3", "SELECT n FROM {t} WHERE id = {key}")]
+    [InlineData("i3", "SELECT pg_backend_pid()")]
+    public async Task Its_idle_limit_spares_a_long_statement_and_the_time_after_its_end(string instance, string sql)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+        await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = 1000");
+
+        await RunAsync(client, $"{sql.Replace("{t}", t).Replace("{key}", $"{cluster.Keys[0]}")}; SELECT pg_sleep(1.3)");
+        await RunAsync(client, "COMMIT");
+
+        Assert.False(await client.WaitAsync(1300));
+        Assert.Equal(1L, await RunAsync(client, $"SELECT sum(n) FROM {t}"));
     }
 
     [Fact]

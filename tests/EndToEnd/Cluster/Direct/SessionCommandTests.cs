@@ -27,6 +27,13 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         "SELECT n FROM only_{t} WHERE id = {key}", "SELECT {state}", "SELECT {state}", "SELECT {state}, count(*) > 0 FROM pg_am",
         "SELECT name, setting, source FROM pg_settings WHERE name IN ('search_path', 'extra_float_digits') ORDER BY 1",
         "SELECT name, statement FROM pg_prepared_statements ORDER BY 1",
+        "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL REPEATABLE READ", "SHOW transaction_isolation",
+        "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE", "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY",
+        "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SHOW transaction_isolation",
+        "SET app.a = 'undone'; ROLLBACK", "SET app.a = 'kept'; COMMIT; SET app.b = 'too'", "SAVEPOINT s", "ROLLBACK TO s", "NOTIFY news",
+        "SET LOCAL search_path = own_{t}; SELECT n FROM {t} WHERE id = {key}", "SET search_path = public; SELECT n FROM {t} WHERE id = {key}",
+        "SET search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}", "FETCH c", "CLOSE c", "DROP TABLE IF EXISTS absent",
+        "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "EXECUTE p", "SET CONSTRAINTS ALL DEFERRED", "DO $$ BEGIN PERFORM 1; END $$",
     ];
 
     /// <summary>A client of the home runs all these commands in its own session.</summary>
@@ -89,6 +96,11 @@ public sealed class SessionCommandTests(DirectCluster cluster)
     [InlineData("SELECT set_config('app.a', 'x', false)|SET ROLE clerk_{t}|{read}|RESET ROLE")]
     [InlineData("BEGIN|SET LOCAL ROLE clerk_{t}|SET LOCAL search_path = own_{t}|SELECT n FROM only_{t} WHERE id = {key}|COMMIT")]
     [InlineData("BEGIN|SELECT nextval('s_{t}'), n FROM {t} WHERE id = {key}|SELECT currval('s_{t}'), lastval()|COMMIT")]
+    [InlineData("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL REPEATABLE READ|{read}|"
+        + "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ COMMITTED")]
+    [InlineData("{read}|ROLLBACK|COMMIT")]
+    [InlineData("SET search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}|RESET search_path")]
+    [InlineData("BEGIN; SET LOCAL search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}|COMMIT")]
     public async Task A_request_does_not_need_the_home(string request)
     {
         string t = await TablesAsync();
@@ -128,6 +140,51 @@ public sealed class SessionCommandTests(DirectCluster cluster)
                     await AskAsync(client, deallocates ? Query($"DEALLOCATE s{i}") : [.. Close($"s{i}"), .. Sync], limit.Token));
             }
 
+            return await cluster.CountAtHomeAsync() == before;
+        });
+    }
+
+    /// <summary>Postgrex closes the unnamed statement after each run.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("s")]
+    public async Task Commands_that_are_described_before_they_run_do_not_need_the_home(string name)
+    {
+        string t = await TablesAsync();
+        await cluster.AtHomeAsync(
+            Text("CREATE PROCEDURE p_{t}(OUT found int) LANGUAGE plpgsql AS $$ BEGIN found := ({read}); END $$", t));
+        await cluster.AtHomeAsync($"GRANT EXECUTE ON PROCEDURE p_{t} TO clerk_{t}");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await ConnectAsync(t, limit.Token);
+        await cluster.Processes.UntilAsync("the home hears of no statement", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            foreach (string sql in Text("BEGIN|SET LOCAL lock_timeout = 900|SAVEPOINT s|{read}|CALL p_{t}(NULL)|COMMIT", t).Split('|'))
+            {
+                byte[] describe = [.. Parse(name, sql), .. Message('D', RawRounds.Text($"S{name}")), .. Sync];
+                Assert.Matches("^1t", await AskAsync(client, describe, limit.Token));
+                byte[] run = [.. Bind(name), .. Execute];
+                Assert.Matches("^2[^E]", await AskAsync(client, [.. run, .. name == "" ? Close("") : [], .. Sync], limit.Token));
+                Assert.Equal("3", await AskAsync(client, [.. Close(name), .. Sync], limit.Token));
+            }
+
+            return await cluster.CountAtHomeAsync() == before;
+        });
+    }
+
+    /// <summary>ActiveRecord keeps a thousand.</summary>
+    [Fact]
+    public async Task A_session_with_many_prepared_statements_does_not_need_the_home()
+    {
+        string t = await TablesAsync();
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await ConnectAsync(t, limit.Token);
+        await AskAsync(client, [.. Enumerable.Range(0, 1000).SelectMany(i => Parse($"s{i}", Text("{read}", t))), .. Sync], limit.Token);
+        await cluster.Processes.UntilAsync("the home hears of no statement", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            Assert.Matches("^2D", await AskAsync(client, [.. Bind("s999"), .. Execute, .. Sync], limit.Token));
+            await AskAsync(client, Query("SELECT 1"), limit.Token);
             return await cluster.CountAtHomeAsync() == before;
         });
     }
@@ -195,6 +252,20 @@ public sealed class SessionCommandTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_session_is_direct_again_after_a_table_was_dropped_at_its_commit()
+    {
+        string t = await TablesAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await RunAsync(client, "BEGIN; CREATE TEMP TABLE scratch (id serial PRIMARY KEY) ON COMMIT DROP; COMMIT");
+        await cluster.Processes.UntilAsync("the home hears of no statement", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            await RunAsync(client, Text("{read}", t));
+            return await cluster.CountAtHomeAsync() == before;
+        });
+    }
+
+    [Fact]
     public async Task The_pool_of_Npgsql_resets_its_connection_and_keeps_the_next_statement_direct()
     {
         string t = await TablesAsync();
@@ -244,7 +315,7 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         string sql = Text(chance.GetItems(Statements, 1)[0], t), read = Text("SELECT n, {state} FROM {t} WHERE id = {key}", t);
         (string name, string named) = (chance.GetItems(["p", "q"], 1)[0], chance.Next(2) == 0 ? read : sql);
         byte[] run = [.. Bind(name), .. Execute, .. Sync];
-        return chance.Next(22) switch
+        return chance.Next(25) switch
         {
             0 => ($"Parse {name}: {named}", [.. Parse(name, named), .. Sync]),
             1 => ($"Parse and Describe {name}: {named}", [.. Parse(name, named), .. Message('D', RawRounds.Text($"S{name}")), .. Sync]),
@@ -254,6 +325,9 @@ public sealed class SessionCommandTests(DirectCluster cluster)
             < 9 => ($"run {name}", run),
             9 => ($"described: {sql}", [.. Described(sql), .. Bind(""), .. Execute, .. Sync]),
             < 15 => ($"unnamed: {sql}", Unnamed(sql)),
+            22 => ($"unnamed and closed: {sql}", [.. Unnamed(sql)[..^Sync.Length], .. Close(""), .. Sync]),
+            23 => ("run the unnamed statement", [.. Bind(""), .. Execute, .. Sync]),
+            24 => ($"batch: {sql}", Batch(sql.Contains('$') ? read : sql)),
             _ => (sql, Query(sql)),
         };
     }
