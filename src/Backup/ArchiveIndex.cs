@@ -71,7 +71,7 @@ public sealed class ArchiveIndex
             if (last is null || damage.Count > 0)
                 return null;
             // a log without rows is the last one of a primary that has stopped in order
-            return EndOf(last).Lsn == last.StartLsn ? DateTimeOffset.MaxValue
+            return EndOf(last).Lsn == last.StartLsn && !last.EndsOnlyRun ? DateTimeOffset.MaxValue
                 : files is not UnsealedFiles { AsksForSignatures: true } && ArchiveRun.ReadIdle(files, BackupPath.Parent(last.Path)) is var (lsn, until) && lsn >= End ? until : null;
         }
     }
@@ -221,7 +221,7 @@ public sealed class ArchiveIndex
         logs.Sort(static (left, right) => left.StartLsn.CompareTo(right.StartLsn));
         byStart = logs.ToLookup(log => log.StartLsn);
         // later it may be gone
-        foreach (ArchivedLog last in logs.Where(log => log.NextStart is null && BackupPath.IsInBucket(log.Path)))
+        foreach (ArchivedLog last in logs.Where(log => log.IsLastOfRun && BackupPath.IsInBucket(log.Path)))
             EndOf(last);
     }
 
@@ -259,7 +259,11 @@ public sealed class ArchiveIndex
 
                 // A copy lacks the logs that were pruned between two of its runs.
                 bool precedesGap = next?.StartLsn == nextStart && next?.Previous?.Signature > log.StartLsn;
-                logs.Add(log with { IsArchived = run.IsArchived, NextStart = precedesGap ? null : nextStart, NextTime = next?.Time });
+                logs.Add(log with
+                {
+                    IsArchived = run.IsArchived, NextStart = precedesGap ? null : nextStart, NextTime = next?.Time,
+                    IsLastOfRun = nextStart is null,
+                });
                 next = log;
             }
             catch (CorruptionException unreadable)

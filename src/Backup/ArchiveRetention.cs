@@ -100,7 +100,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         foreach (string run in runs)
         {
             // oldest first: an interruption leaves no hole
-            foreach (ArchivedLog log in index.Logs.Where(log => BackupPath.Parent(log.Path) == run && index.LastOf(log) <= neededAfter && (log.NextStart is not null || !written.Contains(run))))
+            foreach (ArchivedLog log in index.Logs.Where(log => BackupPath.Parent(log.Path) == run && index.LastOf(log) <= neededAfter && (!log.IsLastOfRun || !written.Contains(run))))
             {
                 cancel.ThrowIfCancellationRequested();
                 files.Delete(log.Path);

@@ -39,8 +39,8 @@ public interface IArchiveWriter : IDisposable
     /// <summary>Notes beside the logs which marks were appended (<see cref="MarkNotes"/>). Does nothing when there is no new one.</summary>
     void NoteMarks();
 
-    /// <summary>Closes the run's last log.</summary>
-    /// <param name="isLast">Adds a log without rows, which says that nothing was committed since.</param>
+    /// <summary>Nothing more comes: a last log without rows proves where the run ends.</summary>
+    /// <param name="isLast">That log also says that nothing was committed since.</param>
     void Finish(bool isLast = true);
 }
 
@@ -194,9 +194,7 @@ public sealed class ArchiveRun : IArchiveWriter
         if (file is null && previous is null)
             return;
         EndLog();
-        if (!isLast)
-            return;
-        CreateFile(addedTime, null);
+        CreateFile(addedTime, null, endsOnlyRun: !isLast);
         FinishFile();
     }
 
@@ -277,13 +275,13 @@ public sealed class ArchiveRun : IArchiveWriter
         unnamed = null;
     }
 
-    private void CreateFile(DateTimeOffset time, string? point)
+    private void CreateFile(DateTimeOffset time, string? point, bool endsOnlyRun = false)
     {
         ReignRow reign = origin.Reigns.LastOrDefault(reign => reign.StartLsn <= added + 1);
         nextTerm = origin.Reigns.Select(later => later.StartLsn).Where(start => start > added + 1).DefaultIfEmpty(long.MaxValue).Min();
         string path = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, added));
         var clock = VClock.Of(origin.Component, added);
-        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null, Continues = origin.Continues, Previous = previous }.Lines };
+        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null, Continues = origin.Continues, Previous = previous, EndsOnlyRun = endsOnlyRun }.Lines };
         unnamed = target.Working.Length > 0 ? path + target.Working : null;
         if (unnamed is not null && files.FileExists(unnamed))
             files.Delete(unnamed);

@@ -15,11 +15,19 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
 {
     private const string TermKey = "Term: ", TimeKey = "Time: ", PointKey = "Restore-Point: ", ContinuesKey = "Continues: ", SumKey = "Checksum: ";
 
+    private const string EndsOnlyRunLine = "Ends: run";
+
     /// <summary>Class of what counts only for those who ask for no signature.</summary>
     internal const string NotSigned = "NOT_SIGNED";
 
     /// <summary>The start of the log that was written before it in its run; null if it names none.</summary>
     internal VClock? Previous { get; init; }
+
+    /// <summary>It has no rows and ends its run, but its replicaset may have committed more.</summary>
+    internal bool EndsOnlyRun { get; init; }
+
+    /// <summary>No log follows it in its run, not even after a missing one.</summary>
+    internal bool IsLastOfRun { get; init; }
 
     /// <summary>UUID of the instance that was primary.</summary>
     public Guid Instance { get; init; }
@@ -54,6 +62,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         TimeKey + Time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture),
         .. Continues.Count == 0 ? Array.Empty<string>() : [ContinuesKey + FormerCluster.Text(Continues)],
         .. Point is null ? Array.Empty<string>() : [PointKey + Point],
+        .. EndsOnlyRun ? [EndsOnlyRunLine] : Array.Empty<string>(),
         .. IsSealed ? [SealedLogFrame.HeaderLine] : Array.Empty<string>(),
     ];
 
@@ -71,7 +80,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
             return new ArchivedLog(path, header.VClock.Signature, number, start, time, Value(header, PointKey))
             {
                 IsSealed = header.OtherLines.Contains(SealedLogFrame.HeaderLine), Instance = header.Instance, Continues = FormerCluster.Parse(Value(header, ContinuesKey)),
-                Previous = header.PrevVClock,
+                Previous = header.PrevVClock, EndsOnlyRun = header.OtherLines.Contains(EndsOnlyRunLine),
             };
         }
         throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong in an archive");

@@ -22,6 +22,9 @@ public sealed partial record RecoveryTarget
     /// <summary>The last LSN that can belong to it, where it was named by one.</summary>
     internal long? Position => lsn ?? before - 1;
 
+    /// <summary>The last mark before it will do, without a word about the commits in between.</summary>
+    public bool IsRough { get; init; }
+
     /// <summary>It is the LSN of a restore point. On a sharded cluster the mark that follows that row belongs to it.</summary>
     internal bool IsRestorePoint { get; init; }
 

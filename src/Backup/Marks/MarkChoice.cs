@@ -184,7 +184,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     /// <summary>F5.</summary>
     private void Report(ClusterMark mark, ClusterMark? next, LogStretch[] all)
     {
-        if (all.Min(log => log.FirstTime) is not { } first)
+        if (Target.IsRough || all.Min(log => log.FirstTime) is not { } first)
         {
             return;
         }

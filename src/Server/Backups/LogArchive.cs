@@ -156,7 +156,8 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
             await Task.WhenAny(Task.Delay(isExpected ? TimeSpan.Zero : TimeSpan.FromSeconds(10), here.Time, cancel));
         }
 
-        await target.EndAsync(isLast: cancel.IsCancellationRequested && path.Node is { Role: ReplicationRole.Primary, IsCutOff: false });
+        await target.EndAsync(isLast: cancel.IsCancellationRequested && path.Node is { Role: ReplicationRole.Primary, IsCutOff: false }
+            && target.ArchivedLsn >= path.Node.CommitLsn);
     }
 
     public void Measure(Scrape scrape)

@@ -219,7 +219,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         if (run is { } old && keys.Seal is { } used && time.GetElapsedTime(keys.ReadAt) >= KeysPace)
         {
             keys = (used, time.GetTimestamp());
-            if (await OnTargetAsync(() => used.HasKeysOf(Seal()), cancel))
+            if (await OnTargetAsync(() => StillApplies(used), cancel))
             {
                 return;
             }
@@ -227,6 +227,19 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
             await OnTargetAsync(() => { old.Finish(isLast: false); old.NoteMarks(); return 0; }, cancel);
             Abandon();
             log.LogInformation("the archive {Root} uses the new keys after LSN {Lsn}", root, archived);
+        }
+    }
+
+    /// <summary>A key file that cannot be read, as while it is being replaced, does not hold the archive up.</summary>
+    private bool StillApplies(ArchiveSeal used)
+    {
+        try
+        {
+            return used.HasKeysOf(Seal());
+        }
+        catch (IOException)
+        {
+            return true;
         }
     }
 

@@ -58,7 +58,7 @@ internal static class ArchiveCommands
                 {
                     Keys = keys,
                     Whose = new ClusterWish($"{cluster.Uuid:D}"),
-                }.Find(RecoveryTarget.AtLsn(lsn));
+                }.Find(RecoveryTarget.AtLsn(lsn) with { IsRough = lsn < stretch.ToLsn });
                 return found.Remarks.Union(found.LeftOut);
             }
             catch (BackupException refused)

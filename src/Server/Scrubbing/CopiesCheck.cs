@@ -90,10 +90,14 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
     private void RequireLogs(BackupRepository repository)
     {
         (IFileSystem files, Guid cluster) = (here.Reachable, member.Identity.ClusterUuid);
+        bool HasLog(string archive, Guid part) =>
+            files.DirectoryExists(ArchiveRun.DirectoryOf(ArchiveRun.RootOfParts(archive, cluster), part));
+
+        // A replicaset that archives to disks of its own cannot be checked from here.
         string[] lacking =
         [
             .. from part in Own(BackupShelf.List(files, repository.BackupDir)).MaxBy(backup => backup.Lsn)?.Parts ?? []
-               where !files.DirectoryExists(ArchiveRun.DirectoryOf(ArchiveRun.RootOfParts(repository.ArchiveDir, cluster), part.Uuid))
+               where HasLog(here.Config.ArchiveDir!, part.Uuid) && !HasLog(repository.ArchiveDir, part.Uuid)
                select part.Replicaset,
         ];
         if (lacking.Length > 0)

@@ -86,10 +86,6 @@ internal static class StoredExpressionBinder
             BoundColumn used when range.Columns[used.Column].IsHidden =>
                 throw Error(SqlStates.FeatureNotSupported, "index creation on system columns is not supported", used.Position),
 
-            // A restore into another tier, or another primary key, would change the values of the stored keys.
-            BoundCall call when BucketFunction.RangeOf(call) is not null && !context.Catalog.Path.IsOfTexts =>
-                throw Error(SqlStates.FeatureNotSupported, $"{BucketFunction.Column} in an {place} is not supported", expression.Position),
-
             // The table stays usable if ALTER FUNCTION has removed IMMUTABLE since the index was created.
             BoundCall { Function.Definition.Stored: not null } when context.Catalog.Path.IsOfTexts => true,
             BoundCall { Function.IsImmutable: false } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>

@@ -147,7 +147,9 @@ public sealed class LogArchiverTests : IAsyncLifetime
 
         await archiver.EndAsync(isLast);
 
-        Assert.Equal(isLast, ArchiveIndex.Read(target, [Archive], Cluster).CompleteUntil > DateTimeOffset.UtcNow.AddHours(1));
+        ArchiveIndex archive = ArchiveIndex.Read(target, [Archive], Cluster);
+        Assert.Equal((node.CommitLsn, 0), (archive.Logs[^1].StartLsn, archive.Damage.Count));
+        Assert.Equal(isLast, archive.CompleteUntil > DateTimeOffset.UtcNow.AddHours(1));
     }
 
     [Fact]

@@ -36,6 +36,19 @@ public sealed class RepositoryScrubTests
     }
 
     [Fact]
+    public async Task A_log_before_a_missing_one_is_pruned_like_any_other()
+    {
+        await using ArchivedHistory history = await FillAsync(isEncrypted: false);
+        string run = $"{Logs}/{history.Disk.List(Logs)[0].Name}";
+        history.Disk.Delete($"{run}/{history.Disk.List(run).Where(entry => entry.Name.EndsWith(".xlog")).ElementAt(1).Name}");
+        history.BackUp();
+
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(1), ["/archive"]);
+
+        Assert.Empty(new ArchiveScrub(history.Disk).FindDamage(Logs));
+    }
+
+    [Fact]
     public Task An_archive_is_repaired_from_one_with_other_logs() => RepairAsync(seeds: 100);
 
     [Fact]

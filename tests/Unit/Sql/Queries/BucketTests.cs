@@ -75,14 +75,4 @@ public sealed class BucketTests
         await server.RunAsync("CREATE TABLE t (id INT PRIMARY KEY, v INT)");
         Assert.Equal($"({expected})", await server.RunAsync($"EXPLAIN (BUCKETS) SELECT * FROM t WHERE {condition}"));
     }
-
-    [Theory]
-    [InlineData("CREATE INDEX ON t ((bucket_id % 7))")]
-    [InlineData("CREATE INDEX ON t (v) WHERE bucket_id <= 50")]
-    public async Task No_index_stores_it(string sql)
-    {
-        await using SqlServer server = await SqlServer.StartAsync();
-        await server.RunAsync("CREATE TABLE t (id INT PRIMARY KEY, v INT)");
-        Assert.Equal("0A000", (await Assert.ThrowsAsync<Picodata.Core.DbException>(() => server.RunAsync(sql))).SqlState);
-    }
 }
