@@ -20,6 +20,9 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, SyncWatch syncs, Ti
     private long lookedAt = long.MinValue / 2;
     private int isLooking;
 
+    /// <summary>It is ticked apart, because its look at the log may wait.</summary>
+    public SyncWatch Syncs => syncs;
+
     /// <summary>Why nothing can be written, or null.</summary>
     public string? Problem => trouble?.Text ?? syncs.Problem;
 
@@ -39,7 +42,6 @@ internal sealed class DiskWatch(Func<bool, string?> tryDisk, SyncWatch syncs, Ti
     /// <summary>Every second, and several times a second while <see cref="IsInDoubt"/>.</summary>
     public void Tick()
     {
-        syncs.Tick();
         bool tries = IsInDoubt;
         if (time.GetElapsedTime(Volatile.Read(ref lookedAt)) < (tries ? TrialInterval : LookInterval) || Interlocked.Exchange(ref isLooking, 1) != 0)
         {

@@ -338,6 +338,7 @@ public sealed partial class ReplicationNode
 
     private void LookAround()
     {
+        Disk.Syncs.Tick();
         if (pending is { } reignToCome && environment.Time.GetElapsedTime(Volatile.Read(ref pendingAt)) > RetryAfter)
         {
             pending = null;
@@ -347,9 +348,10 @@ public sealed partial class ReplicationNode
             return;
         if (Volatile.Read(ref reignIsLost))
             _ = Task.Run(BeginAgainAsync);
-        if (Volatile.Read(ref handedOverAt) is > 0 and var at && environment.Time.GetElapsedTime(at) > options.ReplicationTimeout)
+        if (Volatile.Read(ref handedOverAt) is > 0 and var at && environment.Time.GetElapsedTime(at) > options.ReplicationTimeout
+            && transition.CurrentCount > 0)
         {
-            // nobody has taken over
+            // nobody has taken over, and no fence is waiting for the disk
             Interlocked.CompareExchange(ref handedOverAt, 0, at);
             SetWritable(present);
         }

@@ -80,7 +80,7 @@ public sealed class MemberDesk(Func<IReplicationNode?> node, Func<string> replic
         // from here on it is the promise that keeps it from acknowledging, also if it dies and comes back
         ReplicaPosition fenced = await present.FenceAsync(term, CancellationToken.None);
 
-        // The primary takes writes again if the fence comes late. The governor then has to elect the longest log.
+        // The primary takes writes again if the fence comes late. Its heir must then not be named unasked.
         return fenced.Lsn <= handed.Lsn ? Answer(fenced) : throw JoinRules.Refused("it has committed rows since it handed over");
     }
 

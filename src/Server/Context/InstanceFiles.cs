@@ -109,7 +109,7 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
 
         // Until the instance has a role, nobody knows which logs the archive lacks. A primary then sets its own pin.
         long opened = database.LogLsn;
-        database.PinLogForArchive(() => config.ArchiveDir is not null && database.LogLsn == opened ? 0 : null);
+        database.PinLogForArchive(() => database.LogLsn == opened ? 0 : null);
         SystemdNotices.Own?.Recovered();
         return database;
     }

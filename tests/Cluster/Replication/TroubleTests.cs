@@ -75,7 +75,7 @@ public sealed class TroubleTests
             for (int i = 0; i < ticks; i++)
             {
                 time.Go(each);
-                watch.Tick();
+                watch.Syncs.Tick();
             }
         }
 
