@@ -274,7 +274,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
 
         refused.TryRemove((table.SpaceId, to), out _);
-        if (mostBuckets.TryGetValue(table.SpaceId, out int most) && moved.KeptOut < MoveTime / 2)
+        if (mostBuckets.TryGetValue(table.SpaceId, out int most))
         {
             mostBuckets[table.SpaceId] = Math.Min(most * 2, table.BucketCount);
         }

@@ -78,9 +78,10 @@ public sealed partial class Database
     /// Waits until no failover can lose what the caller has read of the newest state. Throws 40001 when a commit was taken back meanwhile.
     /// </summary>
     /// <param name="generation">The <see cref="Generation"/> before the reading began.</param>
-    public async ValueTask ConfirmReadAsync(long generation, CancellationToken cancel)
+    /// <param name="waitsForReplicas">False waits only as a commit does, so that no asynchronous replica is hurried.</param>
+    public async ValueTask ConfirmReadAsync(long generation, CancellationToken cancel, bool waitsForReplicas = true)
     {
-        await WaitReplicatedAsync(AppliedLsn, cancel).ConfigureAwait(false);
+        await (waitsForReplicas ? WaitReplicatedAsync(AppliedLsn, cancel) : WaitDurableAsync(AppliedLsn, cancel)).ConfigureAwait(false);
         if (Generation != generation)
         {
             throw new DbException(SqlStates.SerializationFailure, "commits were rolled back because the log could not be written");

@@ -80,7 +80,7 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         {
             Placements = [.. tables.Select(table => table.Replicaset).OfType<string>().Distinct(StringComparer.Ordinal)],
         };
-        await database.ConfirmReadAsync(generation, cancel);
+        await database.ConfirmReadAsync(generation, cancel, waitsForReplicas: false);
         return holdings;
     }
 

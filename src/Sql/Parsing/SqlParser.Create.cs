@@ -254,6 +254,10 @@ public sealed partial class SqlParser
         {
             _at += 2;
             tier = TierName();
+            if (isGlobal)
+            {
+                Unused(UnusedClause.Tier);
+            }
         }
 
         return new Distribution(isGlobal, columns, tier) { Position = position };

@@ -4,7 +4,7 @@ namespace Picodata.Sql.Parsing;
 public enum UnusedClause
 {
     Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Estimators, Freeze, NoInherit, NotValid, Reindex,
-    ReplicaIdentity, Rules, SchemaTimeout, Storage, SubtypeDifference, Tablespace, Vacuum, Vinyl,
+    ReplicaIdentity, Rules, SchemaTimeout, Storage, SubtypeDifference, Tablespace, Tier, Vacuum, Vinyl,
 }
 
 /// <summary>What a client is told of a clause that has no effect.</summary>
@@ -27,6 +27,7 @@ public static class UnusedClauses
         [UnusedClause.Storage] = "storage parameters have no effect here: tables are in memory",
         [UnusedClause.SubtypeDifference] = "SUBTYPE_DIFF has no effect here: the indexes of ranges do not use it",
         [UnusedClause.Tablespace] = "TABLESPACE has no effect here: tables are in memory",
+        [UnusedClause.Tier] = "IN TIER has no effect here: every replicaset has a copy of a global table",
         [UnusedClause.Rules] = "there are no rules to enable or disable",
         [UnusedClause.Vacuum] = "VACUUM has no effect here: dead rows are removed automatically",
         [UnusedClause.Vinyl] = "USING VINYL has no effect here: the table is kept in memory, and counts against memtx.memory",

@@ -152,11 +152,6 @@ internal sealed class CreateTable
             throw new DbException(SqlStates.FeatureNotSupported, "global tables cannot be UNLOGGED");
         }
 
-        if (statement.Distribution is { IsGlobal: true, Tier: not null })
-        {
-            context.Notice(SqlStates.SuccessfulCompletion, "IN TIER has no effect here: every replicaset has a copy of a global table");
-        }
-
         tier = statement.Distribution is { IsGlobal: true } ? null : ChosenTier();
     }
 
@@ -435,7 +430,8 @@ internal sealed class CreateTable
     }
 
     private bool HasUniqueKeyWithout(IEnumerable<int> ordinals) =>
-        uniques.Select(unique => unique.Parts.Select(part => columns[part.Ordinal].Name))
+        uniques.Select(unique => unique.Parts).Concat(columns[key![0].Ordinal].Name == ColumnDef.RowIdName ? [] : [key])
+            .Select(parts => parts.Select(part => columns[part.Ordinal].Name))
             .Concat(imagedKeys.Select(unique => unique.Columns.Select(item => columns[KeyColumn(item, columns)].Name)))
             .Concat(statement.Likes.SelectMany(like => TableLike.UniqueKeys(context, like)))
             .Any(names => ordinals.Select(ordinal => columns[ordinal].Name).Except(names).Any());

@@ -373,21 +373,15 @@ internal sealed partial class DdlContext
 
     public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged)
     {
-        // The end of the session would drop the column, and has no way to the rows of other replicasets.
-        if (!isUnlogged && Shards is { HasSpread: true } && columns.FirstOrDefault(HasTemporaryType) is { } passing)
+        if (!isUnlogged && distribution.Kind != DistributionKind.Global && Shards is { HasSpread: true })
         {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, $"column \"{passing.Name}\" cannot have a temporary type in a sharded cluster",
-                hint: "Create the type in a permanent schema, or make the table temporary.");
+            TemporaryTypes.RefuseNew(columns, Catalog.FindTableBySpace(id));
         }
 
         Locks.Written.Links.UnionWith(
             columns.Select(column => CatalogListing.OwnerOf(column.DeclaredType)).Where(oid => oid != 0).Select(CatalogPart.Definition));
         Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, StoredNames.Choose(Catalog, SchemaOf(CatalogOids.Table(id)), name, CatalogOids.Table(id)), distribution, columns, owner, isUnlogged));
     }
-
-    private static bool HasTemporaryType(ColumnDef column) =>
-        UserType.Of(column.DeclaredType)?.Schema.StartsWith(SchemaDef.TemporaryPrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
     public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)

@@ -98,9 +98,9 @@ internal static class DropDdl
         context.LockDefinition(table);
         Cascade(context, table);
         context.Reload();
-        if (KindRules.SchemaMembers.All(kind => !kind.In(context.Catalog, table.SchemaOid).Any()))
+        if (context.Catalog.Path.Temporary is { } own && KindRules.SchemaMembers.All(kind => !kind.In(context.Catalog, own.Oid).Any()))
         {
-            SchemaDdl.Delete(context, context.Catalog.Path.Temporary!);
+            SchemaDdl.Delete(context, own);
         }
 
         return "DROP TABLE";

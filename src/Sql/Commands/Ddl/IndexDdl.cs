@@ -158,7 +158,7 @@ internal static class IndexDdl
         {
             ObjectKind.Index => IsAtOrBelow(index, catalog.FindIndex(name.Schema, name.Name)!.Value),
             ObjectKind.Table => (catalog.PartitionOf(table)?.Upwards.Select(above => above.Table) ?? [table])
-                .Contains(catalog.FindRelation(name.Schema, name.Name)),
+                .Contains(NamedTable(catalog, statement)),
             ObjectKind.Schema => table.SchemaOid == catalog.FindSchema(name.Name)!.Oid,
             _ => !catalog.SchemaOf(table).IsTemporary,
         };
@@ -170,12 +170,21 @@ internal static class IndexDdl
         context.LockCatalog();
         foreach ((TableDef table, TableIndex index) in ToReindex(context.Catalog, statement))
         {
-            context.Gate.Require(AccessCommand.CreateIndex, table);
+            // As for CREATE INDEX, the right on the named table covers its partitions.
+            context.Gate.Require(AccessCommand.CreateIndex, NamedTable(context.Catalog, statement) ?? table);
             context.LockDefinition(table);
             KeyFields.Refill(context, table, index);
             ExclusionDdl.CheckRows(context, table.SpaceId, index.Storage.Id);
         }
     }
+
+    /// <summary>Null for a schema or a database.</summary>
+    private static TableDef? NamedTable(CatalogSnapshot catalog, ReindexStatement statement) => statement.Kind switch
+    {
+        ObjectKind.Index => catalog.FindIndex(statement.Name.Schema, statement.Name.Name)?.Table,
+        ObjectKind.Table => catalog.FindRelation(statement.Name.Schema, statement.Name.Name) as TableDef,
+        _ => null,
+    };
 
     /// <summary>Adds a UNIQUE constraint to a table that exists.</summary>
     public static void AddConstraint(DdlContext context, TableDef table, TableUnique unique)

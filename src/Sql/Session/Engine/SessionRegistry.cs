@@ -45,7 +45,7 @@ internal sealed class SessionRegistry(
         {
             id = Interlocked.Increment(ref lastProcessId) & CatalogOids.HighestProcessId;
         }
-        while (id == 0 || sessions.ContainsKey(id));
+        while (id == 0 || sessions.ContainsKey(id) || committed.Loaded.Catalog.FindSchema(CatalogOids.TemporarySchema(id)) is not null);
         return id;
     }
 

@@ -90,6 +90,19 @@ public sealed class SchemaRestoreTests
     }
 
     [Fact]
+    public async Task Every_kind_is_restored_when_the_ids_of_tables_have_outgrown_their_oids()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
+        string expected = await cluster.RunAsync(Definitions);
+        await cluster.RunAsync("DROP SCHEMA app CASCADE");
+        Sql.SchemaChanges.TableIdTests.SkipTo(cluster.Bench, (1 << 22) + 5000);
+
+        await cluster.RestoreAsync(Schema("app"));
+
+        Assert.Equal(expected, await cluster.RunAsync(Definitions));
+    }
+
+    [Fact]
     public async Task The_sample_has_an_object_of_every_kind()
     {
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");

@@ -207,7 +207,7 @@ public sealed class PartitionStorageTests : IAsyncLifetime
             """);
         Assert.NotEqual("(500)", await client.RunAsync("SELECT k FROM t WHERE f(k) = 1500"));
 
-        await client.RunAsync(reindex);
+        await client.RunAsync($"CREATE ROLE app; ALTER TABLE t OWNER TO app; ALTER TABLE t0 OWNER TO admin; SET ROLE app; {reindex}");
 
         Assert.Equal("(500)", await client.RunAsync("SELECT k FROM t WHERE f(k) = 1500"));
     }

@@ -175,6 +175,7 @@ public sealed class NamespaceTests
     public async Task Beside_an_older_member_nothing_is_written_that_it_would_not_know()
     {
         await using SqlServer server = await SqlServer.StartAsync(version: "0.1.0");
+        await server.RunAsync("begin; create temp table x (a int) on commit drop; commit");
         await server.RunAsync("create schema app; create temp table t (a int); drop schema app");
         Assert.Equal("(t)", await server.RunAsync(Spaces));
         Assert.Equal(SqlStates.FeatureNotSupported, (await Assert.ThrowsAsync<DbException>(() => server.RunAsync("create database shop"))).SqlState);
