@@ -27,6 +27,8 @@ internal sealed partial class DirectRelay(
     /// <summary>The last piece of a streamed answer has ended inside a message, and so has kept the turn.</summary>
     private bool isInPiece;
 
+    private bool hasExpired;
+
     /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
     public bool MayEndWithError => home.Messages.MayEndWithError && !isInPiece;
 
@@ -36,7 +38,7 @@ internal sealed partial class DirectRelay(
     /// <summary>Ends the connection. Called on any thread.</summary>
     public required Action<IdleLimit> WasIdleTooLong { get; init; }
 
-    private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, IsIdle, WasIdleTooLong);
+    private IdleClock Idle => field ??= new IdleClock(direct.Places.Time, TryExpire, WasIdleTooLong);
 
     /// <summary>Interrupts the read of the client's bytes, on any thread. Null when the client's stream would not survive that.</summary>
     public required Action? Interrupt { get; init; }
@@ -149,12 +151,18 @@ internal sealed partial class DirectRelay(
         byte[] answer;
         IdleLimit limit;
         TransactionStatus? status;
-        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        await BeginStepAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || Client.Read(buffer, session, home.Find) is not { } round
-                || await Client.RunAsync(round, session).ConfigureAwait(false) is not { } given)
+            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || Client.Read(buffer, session, home.Find) is not { } round)
             {
+                return 0;
+            }
+
+            if (await Client.RunAsync(round, session).ConfigureAwait(false) is not { } given)
+            {
+                // The attempt was no idle time, and the session has yet to get the round.
+                Idle.Restart(Client.LimitOfBlock ?? default);
                 return 0;
             }
 
@@ -210,9 +218,33 @@ internal sealed partial class DirectRelay(
         }
     }
 
-    /// <summary>The time of a block runs on when it is handed over, until the client sends something.</summary>
-    private bool IsIdle(IdleLimit limit) => stepping.CurrentCount > 0 && turn.CurrentCount > 0 && !Client.IsPrompted
-        && (limit.InBlock || (home.Rest is not null && !Client.InBlock));
+    /// <summary>
+    /// After true, the client's bytes are no longer taken. The time of a block runs on when it is handed over, until the client sends
+    /// something.
+    /// </summary>
+    private bool TryExpire(IdleLimit limit)
+    {
+        if (!stepping.Wait(0))
+        {
+            return false;
+        }
+
+        bool isIdle = turn.CurrentCount > 0 && !Client.IsPrompted && (limit.InBlock || (home.Rest is not null && !Client.InBlock));
+        hasExpired |= isIdle;
+        stepping.Release();
+        return isIdle;
+    }
+
+    /// <summary>Takes <see cref="stepping"/> for the client's bytes. After its time was up, this waits for the connection's end.</summary>
+    private async ValueTask BeginStepAsync(CancellationToken cancel)
+    {
+        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        if (hasExpired)
+        {
+            stepping.Release();
+            await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>A session's unnamed statement is out of date once a direct round has replaced it.</summary>
     private void ForgetReplaced(HomeLine line)
@@ -247,10 +279,11 @@ internal sealed partial class DirectRelay(
     /// <summary>Returns the number of bytes that it has taken. With traces, the beginning of a message waits for its rest.</summary>
     private async ValueTask<long> PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
-        await stepping.WaitAsync(cancel).ConfigureAwait(false);
-        Idle.Restart(default);
+        await BeginStepAsync(cancel).ConfigureAwait(false);
         while (resuming is { } session)
         {
+            // The client is not idle, although the last session was.
+            Idle.Restart(default);
             stepping.Release();
             await session.WaitAsync(cancel).ConfigureAwait(false);
             await stepping.WaitAsync(cancel).ConfigureAwait(false);
@@ -273,6 +306,11 @@ internal sealed partial class DirectRelay(
                 var marked = new ArrayBufferWriter<byte>();
                 taken = traced.Copy(buffer, marked);
                 buffer = new ReadOnlySequence<byte>(marked.WrittenMemory);
+            }
+
+            if (taken > 0)
+            {
+                Idle.Restart(default);
             }
 
             if (taken > 0 && given.FirstSpan is [var type, _, _, _, _, .. var body])

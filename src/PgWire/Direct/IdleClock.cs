@@ -4,9 +4,9 @@ namespace Picodata.PgWire;
 /// Keeps the limits of idle time at the client's instance. The session cannot do that, because it does not hear of direct rounds.
 /// Thread-safe.
 /// </summary>
-/// <param name="isIdle">Asked on any thread when the time is up. No restart can come between.</param>
+/// <param name="tryExpire">Asked on any thread when the time is up. False if the client is busy. No restart can come between.</param>
 /// <param name="expire">Ends the connection.</param>
-internal sealed class IdleClock(TimeProvider time, Func<IdleLimit, bool> isIdle, Action<IdleLimit> expire) : IDisposable
+internal sealed class IdleClock(TimeProvider time, Func<IdleLimit, bool> tryExpire, Action<IdleLimit> expire) : IDisposable
 {
     /// <summary>A block holds locks, so a client that was busy at the end of its time is looked at again.</summary>
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
@@ -55,7 +55,7 @@ internal sealed class IdleClock(TimeProvider time, Func<IdleLimit, bool> isIdle,
                 return;
             }
 
-            if (!isIdle(limit))
+            if (!tryExpire(limit))
             {
                 timer!.Change(limit.InBlock ? LookAgain : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
                 return;

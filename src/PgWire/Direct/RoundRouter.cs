@@ -52,8 +52,8 @@ internal sealed class RoundRouter(IDirectPlaces places, ILogger logger)
                 }
             }
 
-            // A failed block has to be rolled back in a round of its own.
-            if (request.Block is { IsFailed: true } && (keys.Found.Count > 0 || keys.HasCalls))
+            // In a failed block, only what follows a ROLLBACK TO can use rows.
+            if (request.Block is { IsFailed: true } && !keys.Recovers && (keys.Found.Count > 0 || keys.HasCalls))
             {
                 return new RoundRoute(HomeReason.Error);
             }

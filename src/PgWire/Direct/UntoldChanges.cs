@@ -145,7 +145,7 @@ internal sealed class UntoldChanges
 
     /// <summary>Null when the round has not changed the unnamed statement.</summary>
     private static UntoldStatement? UnnamedAfter(DirectRound round, DirectReply reply) =>
-        round.ClosesUnnamed && !reply.HasError ? UntoldStatement.Gone
+        round.ClosesUnnamed && (!reply.HasError || AnswerFrames.OfType(reply.Answer, '3').Count() == round.Closes) ? UntoldStatement.Gone
         : round.Parsed is not { } text ? (round.IsQuery ? UntoldStatement.Gone : null)
         : reply.HasError ? LastParsed(round, reply.Answer)
         : round.OnlyDescribes ? new UntoldStatement(text with { Shape = reply.Shape }, reply.Description)

@@ -21,7 +21,7 @@ internal static class SessionUse
     };
 
     public static bool MayComeFrom(BoundCall call) => call is { Function.Name: "current_setting", Arguments: [BoundConstant setting, ..] }
-        ? !setting.Value.IsNull && !SettingDef.Travels(setting.Value.AsText.ToLowerInvariant())
+        ? !setting.Value.IsNull && !SettingDef.IsKnownEverywhere(setting.Value.AsText.ToLowerInvariant())
         : MayComeFrom(call.Function.Definition);
 
     /// <summary>True for the set-returning functions of a node. Its other calls are among its expressions.</summary>

@@ -120,6 +120,17 @@ public sealed class DirectClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_named_COPY_is_left_to_the_home_untried()
+    {
+        RentedSession rented = places.Bench.Engine.Direct.Rent(Session.Profile, null)!;
+
+        HomeReason? reason = await rented.Keys.AddAsync(new DirectText($"copy ({Write} returning n) to stdout", []), "s");
+
+        rented.GiveBack();
+        Assert.Equal(HomeReason.Command, reason);
+    }
+
+    [Fact]
     public async Task An_error_rolls_back_the_parts_that_have_changed_since_the_savepoint()
     {
         BlockPart[] saved = [new("a", 1, true), new("b", 1, true)], later = [new("a", 3, true), saved[1], new("c", 1, true)];

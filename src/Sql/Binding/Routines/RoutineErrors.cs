@@ -21,6 +21,7 @@ internal static class RoutineErrors
         DataTypeName = error.DataTypeName,
         ConstraintName = error.ConstraintName,
         Denial = error.Denial,
+        IsOfRows = error.IsOfRows,
         Where = error.Where is null ? where : where is null || error.Where.Length > LongestContext ? error.Where : $"{error.Where}\n{where}",
     };
 

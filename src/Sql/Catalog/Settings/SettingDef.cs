@@ -168,6 +168,9 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
     /// <summary>False for the settings that direct statements do not carry: they describe an instance, or differ for each client.</summary>
     internal static bool Travels(string name) => TryFind(name) is not ({ IsReadOnly: true } or { Name: "application_name" });
 
+    /// <summary>False for the setting whose value only the client's own session has.</summary>
+    internal static bool IsKnownEverywhere(string name) => TryFind(name) is not { Name: "application_name" };
+
     /// <summary>True for an application's own setting, which takes any value.</summary>
     public static bool IsCustom(string name) => name.Contains('.') && !ByName.ContainsKey(name);
 

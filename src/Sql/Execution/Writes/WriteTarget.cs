@@ -255,7 +255,7 @@ internal sealed class WriteTarget
                 }
 
                 string name = guard.Name.Length == 0 ? "" : $" \"{guard.Name}\"", what = kind == CheckKind.TakenRow ? " (USING expression)" : "";
-                throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Named.Name}\"") { SchemaName = Named.Schema, TableName = Named.Name };
+                throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Named.Name}\"") { SchemaName = Named.Schema, TableName = Named.Name, IsOfRows = true };
             }
         }
     }

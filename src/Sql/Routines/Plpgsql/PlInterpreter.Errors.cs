@@ -24,7 +24,7 @@ internal sealed partial class PlInterpreter
         }
         catch (DbException error) when (CatchOf(block, error) is not null)
         {
-            Session.Evaluation.RequireHome(when: !DataErrors.Include(error));
+            Session.Evaluation.RequireHome(when: !DataErrors.AreSameEverywhere(error));
             failure = RoutineErrors.Within(error, Where);
         }
         finally
@@ -67,6 +67,7 @@ internal sealed partial class PlInterpreter
 
         throw new DbException(state == SqlStates.SuccessfulCompletion ? SqlStates.RaiseException : state, message, detail, hint)
         {
+            IsOfRows = true,
             SchemaName = said.GetValueOrDefault("schema"),
             TableName = said.GetValueOrDefault("table"),
             ColumnName = said.GetValueOrDefault("column"),

@@ -42,6 +42,9 @@ public sealed class KeyFinder
     /// <summary>True when one of these is CALL or DO, or follows a change of the search path. Their keys show only when they run.</summary>
     public bool HasCalls { get; private set; }
 
+    /// <summary>True when the first statement is a ROLLBACK TO.</summary>
+    public bool Recovers { get; private set; }
+
     /// <summary>True when one of these is a SET that outlasts its transaction.</summary>
     public bool ChangesSession { get; private set; }
 
@@ -125,16 +128,21 @@ public sealed class KeyFinder
         (Deallocates, longBytes) = (null, 0);
         core.Work.Watch!.End();
         HasCommands = BeginsBlock = HasCalls = ChangesSession = SetsRole = hasLimit = hasPlanned = changesPath = false;
-        MayStream = mayBeRefusedLate = HasOwnPlan = false;
+        MayStream = mayBeRefusedLate = HasOwnPlan = Recovers = false;
     }
 
     private async ValueTask<HomeReason?> PlanAndAddAsync(DirectText text, string? name)
     {
-        // The session would take the text of an unnamed statement for one in standard form. That of a named one is in it already.
-        if (name is null && (BackslashStrings.AreIn(text.Sql, core.Evaluation.Settings)
-            || (core.Evaluation.Types.Rules.ArePostgres && !ReferenceEquals(PostgresText.ToStandard(text.Sql), text.Sql))))
+        // The text of a named statement is in standard form already.
+        if (name is null && InStandardForm(text.Sql) is var standard && !ReferenceEquals(standard, text.Sql))
         {
-            return HomeReason.Command;
+            // A parsed text outlasts its round, and the session would take it for one in standard form.
+            if (text.ParameterOids is not null)
+            {
+                return HomeReason.Command;
+            }
+
+            text = new DirectText(standard, null);
         }
 
         if (!hasLimit)
@@ -175,8 +183,20 @@ public sealed class KeyFinder
             : await AddParsedAsync(text, key).ConfigureAwait(false);
     }
 
+    /// <summary>The same object if nothing changes. The session that runs the round gives the notices.</summary>
+    private string InStandardForm(string sql)
+    {
+        sql = BackslashStrings.AreIn(sql, core.Evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
+        return core.Evaluation.Types.Rules.ArePostgres ? PostgresText.ToStandard(sql) : sql;
+    }
+
     private HomeReason? Add(PlannedStatement prepared)
     {
+        if (prepared.Statement is CopyStatement)
+        {
+            return HomeReason.Command; // It has no plan that would show its rows.
+        }
+
         if (prepared.Plan is { } plan)
         {
             return Add(plan, null);
@@ -200,6 +220,7 @@ public sealed class KeyFinder
 
     private void AddCommand(Statement command)
     {
+        Recovers |= !HasCommands && Found is [] && command is TransactionStatement { Verb: TransactionVerb.RollbackTo };
         (HasCommands, MayStream) = (true, false);
         mayBeRefusedLate |= command is not (TransactionStatement or SetStatement { Scope: SetScope.Local });
         HasCalls |= command is CallStatement or DoStatement or PlpgsqlBlockStatement || StatementKinds.IsData(command);

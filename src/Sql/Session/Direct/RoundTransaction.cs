@@ -153,7 +153,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
 
             // The cycle may pass through the rebalancer's lock, which gives way at the home.
             SqlStates.DeadlockDetected => !Ticket.HasTableClaims,
-            _ => DataErrors.Include(error),
+            _ => DataErrors.AreSameEverywhere(error),
         };
 
     /// <summary>Why the round must not run or wait any longer; null when it may. Any thread may ask.</summary>

@@ -89,7 +89,7 @@ internal sealed class SettingCommands(
 
     /// <summary>A rented session lacks the settings that its client's profile leaves out.</summary>
     private void RequireKnown(string name) =>
-        evaluation.RequireHome(when: evaluation.IsAway && (name == "all" || !SettingDef.Travels(name)));
+        evaluation.RequireHome(when: evaluation.IsAway && (name == "all" || !SettingDef.IsKnownEverywhere(name)));
 
     /// <summary>Changes a setting for SET and set_config, and tells the client when that has no effect.</summary>
     private void ChangeSetting(string name, string? value, bool isLocal)

@@ -119,7 +119,8 @@ public sealed class DirectBlockTests(DirectCluster cluster)
 
         await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = 600");
 
-        Assert.Equal(10, await cluster.AtHomeAsync($"{first}UPDATE {t} SET n = n + 10 WHERE id = {Key} RETURNING n".Replace("{t}", t)));
+        string write = $"BEGIN; {first.Replace("{t}", t)}UPDATE {t} SET n = n + 10 WHERE id = {Key} RETURNING n; COMMIT";
+        Assert.Equal(10, await cluster.AtHomeAsync(write));
         Assert.Equal("25P03", (await Assert.ThrowsAsync<PostgresException>(() => client.WaitAsync())).SqlState);
     }
 

@@ -40,6 +40,36 @@ public sealed class DirectRollbackTests(DirectCluster cluster)
     }
 
     [Theory]
+    [InlineData(13, "45000")]
+    [InlineData(-1, "42501")]
+    public async Task A_block_recovers_from_an_error_of_a_trigger_or_policy_without_the_home(int n, string state)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION check_{t}() RETURNS trigger LANGUAGE plpgsql AS
+                'BEGIN IF NEW.n = 13 THEN RAISE USING ERRCODE = ''45000''; END IF; RETURN NEW; END';
+            CREATE TRIGGER checked BEFORE UPDATE ON {t} FOR EACH ROW EXECUTE FUNCTION check_{t}();
+            CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; GRANT SELECT, UPDATE ON {t} TO raw_{t};
+            ALTER TABLE {t} ENABLE ROW LEVEL SECURITY; CREATE POLICY positive ON {t} USING (true) WITH CHECK (n >= 0)
+            """);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
+        await client.LogInAsync($"raw_{t}", "Passw0rd", limit.Token);
+        Task<string> AskAsync(string sql) => RawRounds.AskAsync(client, RawRounds.Query(sql), limit.Token);
+        await cluster.Processes.UntilAsync("the home does not hear of the block", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            await AskAsync("BEGIN; SAVEPOINT s");
+            Assert.Contains(state, await AskAsync($"UPDATE {t} SET n = {n} WHERE id = {Key}"));
+            await AskAsync($"ROLLBACK TO s; UPDATE {t} SET n = 1 WHERE id = {Key}; COMMIT");
+            return await cluster.CountAtHomeAsync() == before;
+        });
+
+        Assert.Equal(1L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
+    [Theory]
     [InlineData("SAVEPOINT s", "55P03")]
     [InlineData("SHOW work_mem", null)]
     public async Task An_error_frees_the_locks_since_the_last_savepoint_at_once(string between, string? ofFirstRow)

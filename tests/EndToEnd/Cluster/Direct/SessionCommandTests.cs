@@ -34,6 +34,8 @@ public sealed class SessionCommandTests(DirectCluster cluster)
         "SET LOCAL search_path = own_{t}; SELECT n FROM {t} WHERE id = {key}", "SET search_path = public; SELECT n FROM {t} WHERE id = {key}",
         "SET search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}", "FETCH c", "CLOSE c", "DROP TABLE IF EXISTS absent",
         "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "EXECUTE p", "SET CONSTRAINTS ALL DEFERRED", "DO $$ BEGIN PERFORM 1; END $$",
+        "SHOW is_superuser; SHOW port; SHOW max_connections; SHOW lc_collate; SHOW in_hot_standby", "SELECT version(), pg_is_in_recovery()",
+        "SET server_version = 1", "SET sql_dialect = postgresql", "SELECT 1e3, n FROM {t} WHERE id = {key}",
     ];
 
     /// <summary>A client of the home runs all these commands in its own session.</summary>
@@ -99,6 +101,7 @@ public sealed class SessionCommandTests(DirectCluster cluster)
     [InlineData("SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL REPEATABLE READ|{read}|"
         + "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ COMMITTED")]
     [InlineData("{read}|ROLLBACK|COMMIT")]
+    [InlineData("SHOW server_version|SELECT version(), pg_is_in_recovery()|{read}")]
     [InlineData("SET search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}|RESET search_path")]
     [InlineData("BEGIN; SET LOCAL search_path = own_{t}; SELECT n FROM only_{t} WHERE id = {key}|COMMIT")]
     public async Task A_request_does_not_need_the_home(string request)
@@ -168,6 +171,21 @@ public sealed class SessionCommandTests(DirectCluster cluster)
                 Assert.Equal("3", await AskAsync(client, [.. Close(name), .. Sync], limit.Token));
             }
 
+            return await cluster.CountAtHomeAsync() == before;
+        });
+    }
+
+    [Fact]
+    public async Task A_query_whose_text_the_dialect_rewrites_does_not_need_the_home()
+    {
+        string t = await TablesAsync(), sql = Text($"SELECT 1e-05 AS {new string('a', 70)} FROM {{t}} WHERE id = {{key}}", t);
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await ConnectAsync(t, limit.Token);
+        await AskAsync(client, Query("SET sql_dialect = postgresql"), limit.Token);
+        await cluster.Processes.UntilAsync("the home hears of no statement", async () =>
+        {
+            double before = await cluster.CountAtHomeAsync();
+            Assert.Single((await AskAsync(client, Query(sql), limit.Token)).Split("will be truncated")[1..]);
             return await cluster.CountAtHomeAsync() == before;
         });
     }
