@@ -55,10 +55,12 @@ internal sealed partial class AlterTable
                 break;
             default:
                 TableDef table = context.TableToChange(statement.Name, CommandOf(statement.Actions));
+                var change = new AlterTable(context, statement.Name, table);
+                change.CheckConversions(statement.Actions);
                 if (!PartitionAlter.TryRun(context, table, statement))
                 {
                     context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-                    new AlterTable(context, statement.Name, table).Run(statement.Actions);
+                    change.Run(statement.Actions);
                 }
 
                 break;
@@ -129,7 +131,6 @@ internal sealed partial class AlterTable
 
     private void Run(IReadOnlyList<AlterAction> actions)
     {
-        CheckConversions(actions);
         (string, SqlType, bool)[] format = Format();
         TableDef before = table;
         if (!actions.All(action => action is RenameAction or RenameColumnAction or RenameConstraintAction))

@@ -138,6 +138,8 @@ public sealed class PartitionStorageTests : IAsyncLifetime
     [Theory]
     [InlineData("INSERT INTO t1 VALUES (1500, 5000000000)")]
     [InlineData("UPDATE t SET v = 5000000000 WHERE k = 1500")]
+    [InlineData("UPDATE t SET v = 5000000000 WHERE k = 1500; ALTER TABLE t ALTER v TYPE int")]
+    [InlineData("ALTER TABLE t ALTER v TYPE int USING k / 2000 * 5000000000")]
     [InlineData("INSERT INTO loose VALUES (5000000000, 3000); ALTER TABLE t ATTACH PARTITION loose DEFAULT")]
     public async Task A_large_value_widens_the_column_of_the_whole_tree(string write)
     {
@@ -210,5 +212,20 @@ public sealed class PartitionStorageTests : IAsyncLifetime
         await client.RunAsync($"CREATE ROLE app; ALTER TABLE t OWNER TO app; ALTER TABLE t0 OWNER TO admin; SET ROLE app; {reindex}");
 
         Assert.Equal("(500)", await client.RunAsync("SELECT k FROM t WHERE f(k) = 1500"));
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE t ADD c int", "ALTER TABLE t ALTER v TYPE int USING c, ALTER c TYPE int USING v", "0A000")]
+    [InlineData("UPDATE t SET v = NULL WHERE k = 1; ALTER TABLE t0 ADD UNIQUE (k, v)", "ALTER TABLE t ADD PRIMARY KEY (k, v)", "23502")]
+    [InlineData("ALTER TABLE t0 ADD UNIQUE (k, v); ALTER TABLE t ADD PRIMARY KEY (k, v)", "INSERT INTO t VALUES (1, NULL)", "23502")]
+    [InlineData("ALTER TABLE t0 ADD CONSTRAINT c CHECK (k > 0) NOT VALID", "ALTER TABLE t ADD CONSTRAINT c CHECK (k > 0)", "42P17")]
+    [InlineData(
+        "ALTER TABLE t ADD CONSTRAINT c CHECK (k < 3500); ALTER TABLE loose ADD CONSTRAINT c CHECK (k < 3500) NOT VALID",
+        "ALTER TABLE t ATTACH PARTITION loose DEFAULT", "42P17")]
+    public async Task A_rule_of_the_root_holds_for_the_rows_of_all_partitions(string before, string refused, string state)
+    {
+        await client.RunAsync(before);
+
+        Assert.Null(await client.TryAsync(refused, state));
     }
 }

@@ -98,6 +98,19 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
         }
 
         CheckRows(action as AlterTypeAction);
+        if (action is AlterTypeAction or AddColumnAction)
+        {
+            WidenForLeaves();
+        }
+    }
+
+    /// <summary>Each leaf has chosen the width of its integers by its own rows. The root's type must fit all of them.</summary>
+    private void WidenForLeaves()
+    {
+        foreach (Partition leaf in PartitionDdl.Now(context, Table).Leaves.Where(leaf => leaf is { Parent: not null, IsInRoot: false }))
+        {
+            PartitionBounds.WidenColumns(context, leaf, leaf.Table);
+        }
     }
 
     private bool IsCheck(string name) => Table.Checks.Any(check => check.Name == name);
@@ -145,8 +158,16 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
             RunOn(Below, new AddColumnAction(TableLike.Column(context, changed.Table, changed.Table.Columns[changed.Table.FindColumn(add.Column.Name)], PartitionDdl.Inherited(Table)), false));
         }
 
+        // A partition that has a unique constraint on the same columns gets no primary key of its own.
+        foreach (ColumnDef column in SystemScan.ColumnsOf(changed.Table).Where(column => !column.IsNullable
+            && Table.FindColumn(column.Name) is >= 0 and var old && Table.Columns[old].IsNullable))
+        {
+            RunOn(Below, new AlterNotNullAction(column.Name, true));
+        }
+
         foreach (CheckDef check in changed.Table.Checks.Where(check => !IsCheck(check.Name)))
         {
+            Below.ToList().ForEach(table => PartitionFit.RequireAsValid(table, check));
             string text = context.Catalog.Shown(check.Text);
             RunOn(
                 Below.Where(table => !table.Checks.Any(own => own.Name == check.Name && PartitionFit.MeanTheSame(context, table, own.Text, check.Text))),

@@ -31,11 +31,24 @@ internal static class PartitionFit
             {
                 throw new DbException(SqlStates.DatatypeMismatch, $"child table \"{table.Name}\" has different definition for check constraint \"{check.Name}\"");
             }
+
+            RequireAsValid(table, check);
         }
 
         if (table.ReferringKeys is [var key, ..])
         {
             throw Referenced(table, $"drop constraint {key.Name}, and make it refer to table {parent.Root.Table.Name}");
+        }
+    }
+
+    /// <summary>42P17 if a partition's own version of its parent's valid check has never been validated.</summary>
+    public static void RequireAsValid(TableDef table, CheckDef check)
+    {
+        if (!check.IsNotValid && table.Checks.Any(own => own.Name == check.Name && own.IsNotValid))
+        {
+            throw new DbException(
+                SqlStates.InvalidObjectDefinition, $"constraint \"{check.Name}\" conflicts with NOT VALID constraint on \"{table.Name}\"",
+                hint: $"Run ALTER TABLE ... VALIDATE CONSTRAINT on \"{table.Name}\" first.");
         }
     }
 
