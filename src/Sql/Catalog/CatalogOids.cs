@@ -47,10 +47,12 @@ public static class CatalogOids
     public static uint IndexConstraint(uint indexOid) => indexOid + 0x30000000;
 
     /// <summary>pg_constraint.oid of the n-th CHECK of a table.</summary>
-    public static uint CheckConstraint(uint tableOid, int place) => tableOid + 0x30000000 + 200 + (uint)place;
+    public static uint CheckConstraint(uint tableOid, int place) =>
+        place < 56 ? tableOid + 0x30000000 + 200 + (uint)place : Further(tableOid, place);
 
     /// <summary>The row of pg_attrdef for a column; the number is that of pg_attribute.</summary>
-    public static uint Default(uint tableOid, int number) => tableOid + 0x20000000 + (uint)number;
+    public static uint Default(uint tableOid, int number) =>
+        number < 256 ? tableOid + 0x20000000 + (uint)number : Further(tableOid, number);
 
     /// <summary>pg_policy.oid of a table's n-th policy: unique there.</summary>
     public static uint Policy(uint tableOid, int place) => tableOid + 1 + (uint)place;
@@ -66,4 +68,7 @@ public static class CatalogOids
 
     /// <summary>Oid of a user or role by its id in <c>_user</c>; 10 is PostgreSQL's bootstrap superuser.</summary>
     public static uint Role(uint userId) => userId == 1 ? 10 : FirstUser + (1u << 30) + (3u << 24) + userId;
+
+    /// <summary>For a table's checks and defaults beyond its 256 OIDs. No two tables have ids with the same low 20 bits.</summary>
+    private static uint Further(uint tableOid, int number) => 0x80000000 | ((tableOid - FirstUser) << 3) | ((uint)number & 0x7FF);
 }

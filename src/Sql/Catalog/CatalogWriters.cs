@@ -23,6 +23,9 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
     /// <summary>The highest id of each kind that was given out since the last moment without an open writer.</summary>
     private readonly Dictionary<IdKind, uint> given = [];
 
+    /// <summary>The same for the ids that <see cref="ReserveBelow"/> has found among the lower ones.</summary>
+    private readonly Dictionary<IdKind, uint> givenAgain = [];
+
     /// <summary>No forgotten part has a later commit.</summary>
     private long lastForgotten;
     private long lastOfAll;
@@ -93,6 +96,29 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         }
     }
 
+    /// <summary>As <see cref="Reserve"/>, for one id below a limit. At that limit, lower ones are used again.</summary>
+    /// <param name="ids">Lists the ids in use, given the newest committed catalog.</param>
+    public uint ReserveBelow(uint limit, IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids)
+    {
+        lock (guard)
+        {
+            HashSet<uint> live = [0, .. ids(newestSince(Applied(lastOfAll)).Catalog)];
+            uint id = Math.Max(Math.Max(given.GetValueOrDefault(kind), givenAgain.GetValueOrDefault(kind)), live.Max()) + 1;
+            if (id < limit)
+            {
+                return given[kind] = id;
+            }
+
+            id = givenAgain.GetValueOrDefault(kind) + 1;
+            while (live.Contains(id))
+            {
+                id++;
+            }
+
+            return givenAgain[kind] = id;
+        }
+    }
+
     private long LastOf(CatalogPart part, bool countsShared)
     {
         (long exclusive, long any) = lastCommits.GetValueOrDefault(part);
@@ -116,6 +142,7 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         if (open.Count == 0)
         {
             given.Clear();
+            givenAgain.Clear();
         }
     }
 

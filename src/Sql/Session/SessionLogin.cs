@@ -10,6 +10,7 @@ internal sealed class SessionLogin(SqlEngine engine, SessionWork work, SessionOp
     : ISessionLogin
 {
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly string? databaseName = engine.State.Catalog.Namespaces.FindDatabase(databaseOid)?.Name;
 
     /// <summary>
     /// While this is the current user catalog, the session may continue without a check. Null when every call must check.
@@ -36,9 +37,13 @@ internal sealed class SessionLogin(SqlEngine engine, SessionWork work, SessionOp
 
     /// <summary>Why the session must end; null while its user may stay logged in. Any thread may ask.</summary>
     public DbException? Refusal => engine.Sessions.Refusal(userId, options.IsAdminSocket)
-        ?? (engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is null
+        ?? (HasLostDatabase
             ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped")
             : null);
+
+    /// <summary>A replica may apply a DROP together with the CREATE of another database, which gets the same OID.</summary>
+    private bool HasLostDatabase =>
+        engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is not { } now || (engine.IsStandby && now.Name != databaseName);
 
     public void End(DbException reason)
     {

@@ -28,6 +28,13 @@ public sealed class UsersOnInstancesTests : IDisposable
         await cluster["i1"].ScalarAsync("revoke read on table docs from alice");
         Assert.Equal("42501", (await Assert.ThrowsAsync<PostgresException>(() => CountAsync(near))).SqlState);
 
+        await cluster["i1"].ScalarAsync("create database first");
+        await using var tenant = new NpgsqlConnection($"{near.ConnectionString};Password=T0psecret!;Database=first");
+        await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => tenant.OpenAsync()) is null, seconds: 30, pauseMs: 100);
+        await cluster["i1"].ScalarAsync("drop database first");
+        await cluster["i1"].ScalarAsync("create database second");
+        Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => CountAsync(tenant))).SqlState);
+
         await cluster["i1"].ScalarAsync("drop user alice; create user alice with password 'T0psecret!'; grant read on table docs to alice");
         Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => CountAsync(near))).SqlState);
         Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => CountAsync(passedOn))).SqlState);

@@ -253,6 +253,12 @@ internal sealed partial class AlterTable
             return;
         }
 
+        if (table.Columns.Count(one => !one.IsHidden) >= CreateTable.MostColumns || table.Columns.Count >= short.MaxValue)
+        {
+            throw new DbException(
+                SqlStates.TooManyColumns, $"tables can have at most {CreateTable.MostColumns} columns, and {short.MaxValue} with the dropped ones");
+        }
+
         ColumnDef column = CreateTable.Column(context, add.Column, KeyFields.PlaceOfNewColumn(context, table));
         DefaultConstraint? value = add.Column.Constraints.OfType<DefaultConstraint>().FirstOrDefault();
         IdentityConstraint? identity = add.Column.Constraints.OfType<IdentityConstraint>().FirstOrDefault();

@@ -8,7 +8,7 @@ namespace Picodata.Sql.Commands;
 /// <summary>CREATE TABLE: its columns, constraints and sequences as rows of system spaces.</summary>
 internal sealed class CreateTable
 {
-    private const int MostColumns = 1600;
+    public const int MostColumns = 1600;
 
     private readonly DdlContext context;
     private readonly CreateTableStatement statement;

@@ -344,6 +344,13 @@ internal sealed partial class DdlContext
         return Locks.Writers.Reserve(kind, 1, newest => ids(Catalog).Concat(ids(newest)).Append(first - 1).Max());
     }
 
+    /// <summary>The same for a sequence or a view. Temporary ones with overlapping lives would count into the next range of OIDs.</summary>
+    public uint NewRelationId(IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids)
+    {
+        LockCatalog();
+        return Locks.Writers.ReserveBelow(CatalogOids.View(0) - CatalogOids.Sequence(0), kind, newest => ids(Catalog).Concat(ids(newest)));
+    }
+
     /// <summary>Keeps restores, changes of databases and the bucket mover out until this transaction ends.</summary>
     public void LockCatalog() => Locks.Share(CatalogPart.Whole);
 

@@ -95,8 +95,7 @@ internal sealed class ViewKindRules : RelationKindRules<ViewDef>
 
     public override bool IsAudited => false;
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        (previous ?? context.Catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid).Append(CatalogOids.View(0)).Max()) + 1;
+    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) => CatalogOids.View(ViewDdl.NextId(context));
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {
@@ -118,7 +117,7 @@ internal sealed class ViewKindRules : RelationKindRules<ViewDef>
 internal sealed class SequenceKindRules : RelationKindRules<SequenceDef>
 {
     public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        previous + 1 ?? CatalogOids.Sequence(SequenceDdl.NextId(context));
+        CatalogOids.Sequence(SequenceDdl.NextId(context));
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {

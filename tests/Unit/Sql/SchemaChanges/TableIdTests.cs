@@ -57,6 +57,31 @@ public sealed class TableIdTests
         Assert.Equal("(t)", await late.RunAsync("select to_regclass('mine') is null"));
     }
 
+    [Fact]
+    public async Task The_ids_of_sequences_do_not_reach_the_oids_of_views()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        var writers = new CatalogWriters(bench.Database, _ => bench.Engine.State);
+
+        uint[] given = [.. Enumerable.Range(0, 4).Select(_ => writers.ReserveBelow(10, IdKind.Sequence, _ => [1, 3, 8]))];
+
+        Assert.Equal([9u, 2u, 4u, 5u], given);
+    }
+
+    [Fact]
+    public async Task A_wide_tables_checks_and_defaults_have_oids_of_their_own_and_its_columns_a_limit()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        IEnumerable<string> columns = Enumerable.Range(0, 1600).Select(i => i < 300 ? $"c{i} int default 1 check (c{i} > 0)" : $"c{i} int");
+
+        await client.RunAsync($"create table wide ({string.Join(',', columns)}); create table next (id serial primary key)");
+
+        Assert.Equal("(301)", await client.RunAsync("select count(distinct oid) from pg_attrdef"));
+        Assert.Equal("(0)", await client.RunAsync("select count(*) - count(distinct oid) from pg_constraint"));
+        Assert.Null(await client.TryAsync("alter table wide add more int", SqlStates.TooManyColumns));
+    }
+
     /// <summary>The next table gets this id, unless that cannot be used.</summary>
     internal static void SkipTo(SqlBench bench, uint id)
     {
