@@ -53,8 +53,8 @@ public sealed class DbException : Exception
     /// <summary>Not null when a right was missing.</summary>
     public AccessDenial? Denial { get; init; }
 
-    /// <summary>True when it depends only on the statement and its rows, whatever its code is.</summary>
-    public bool IsOfRows { get; init; }
+    /// <summary>Whether it depends only on the statement and its rows, so that every instance would raise it. Null: its code tells.</summary>
+    public bool? IsOfRows { get; init; }
 
     /// <summary>Where it happened, field W of ErrorResponse (such as <c>COPY t, line 2</c>), or null.</summary>
     public string? Where { get; init; }

@@ -24,6 +24,16 @@ internal sealed class BackupConfigurations(InstanceContext here, Membership memb
         }));
     }
 
+    /// <summary>A warning if only some members of the home archive its log. Nothing else notices that before a failover.</summary>
+    public IEnumerable<string> DescribeUnarchived(IEnumerable<InstanceConfiguration> configured)
+    {
+        ILookup<bool, string> members = configured
+            .Where(one => one.Text is not null && one.Instance.Replicaset == member.Self.ReplicasetName)
+            .ToLookup(one => one.Text!.Contains("\n  archive_dir:", StringComparison.Ordinal), one => one.Instance.Name);
+        return members.Count < 2 ? []
+            : [$"the log is NOT ARCHIVED while {string.Join(" or ", members[false])} is the primary: set archive_dir on all instances"];
+    }
+
     /// <summary>Null when the instance does not answer: a backup does without its configuration rather than wait for it.</summary>
     private async Task<string?> AskAsync(string name, string? address, CancellationToken cancel)
     {

@@ -143,6 +143,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         long second = await TakeSecondAsync(database, root, cancel);
         string program = await Task.Run(() => ProgramFiles.Sha256, cancel);
         IReadOnlyList<InstanceConfiguration> configured = await configurations.AskAllAsync(cancel);
+        remarks.AddRange(configurations.DescribeUnarchived(configured));
         using ClusterCut cut = await CutAsync(coordinator, wish, cancel);
         ClusterMark positions = await cut.ConfirmAsync();
         (DatabaseImage image, LogPlace reign) = (cut.Image, positions.Home);

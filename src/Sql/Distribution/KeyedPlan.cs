@@ -34,6 +34,9 @@ internal sealed class KeyedPlan
     /// <summary>True when it is likely to read rows at several replicasets.</summary>
     public required bool IsWide { get; init; }
 
+    /// <summary>True when it was planned for this instance's order of an index, which another replicaset may not have.</summary>
+    public required bool ReadsOnlyHere { get; init; }
+
     /// <summary>The rows that it is expected to return or write, if it is <see cref="Unkeyed"/>. Else 0.</summary>
     public required double UnkeyedRows { get; init; }
 
@@ -121,6 +124,7 @@ internal sealed class KeyedPlan
             UnkeyedRows = rows,
             MayStream = !found.MayUseSession && !Array.Exists(accesses, IsWrite),
             IsWide = isWide,
+            ReadsOnlyHere = !isWide && found.UsesLocaleOrder,
             Tables = spread,
             WrittenTables =
                 [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread).OfType<SpreadTable>().Distinct()],

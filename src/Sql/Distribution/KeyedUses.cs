@@ -36,6 +36,9 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>True when the plan calls currval, lastval or set_config. These can tell in which order its rows were computed.</summary>
     public bool ShowsOrder { get; private set; }
 
+    /// <summary>True when a scan of a spread table may rely on the order of a language, which each machine has from its own ICU.</summary>
+    public bool UsesLocaleOrder { get; private set; }
+
     /// <summary>The uses whose key is not known before the run. Their <see cref="KeyedUse.Key"/> is empty.</summary>
     public List<KeyedUse> Unkeyed { get; } = [];
 
@@ -149,6 +152,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
             _ => null,
         };
+        UsesLocaleOrder |= table?.Spread is not null && node is IndexScanNode ranged
+            && ranged.Index.Parts.Skip(ranged.Range.Equal.Count).Any(part => part.Locale is not null);
         if (table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), node))
         {
             return;

@@ -14,6 +14,6 @@ internal static class DataErrors
     public static bool Include(Exception error) =>
         error is DbException { SqlState: ['2', '0' or '1' or '2' or '3' or '7' or 'F', ..] or ['4', '4', ..] or ['P', '0', ..] };
 
-    /// <summary>These, and the errors that a routine or a policy has raised under another code.</summary>
-    public static bool AreSameEverywhere(Exception error) => Include(error) || error is DbException { IsOfRows: true };
+    /// <summary>The same, but an error may know better than its code: that of a routine, of a policy, or of a missing time zone.</summary>
+    public static bool AreSameEverywhere(Exception error) => (error as DbException)?.IsOfRows ?? Include(error);
 }

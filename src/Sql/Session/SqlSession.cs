@@ -108,7 +108,15 @@ public sealed partial class SqlSession : ISqlSession
     {
         foreach ((string name, string value) in settingsOfUser)
         {
-            settings.SetStartup(name, value);
+            try
+            {
+                settings.SetStartup(name, value);
+            }
+            catch (DbException invalid) when (invalid.SqlState == SqlStates.InvalidParameterValue)
+            {
+                // This machine may lack a time zone. Nobody could log in to reset it.
+                notices.Add(NoticeSeverity.Warning, invalid.SqlState, $"the stored setting of {name} is ignored: {invalid.Message}");
+            }
         }
     }
 

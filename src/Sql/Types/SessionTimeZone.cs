@@ -37,7 +37,7 @@ public sealed class SessionTimeZone
     public static SessionTimeZone Find(string name, bool isSetting = false)
     {
         return TryFind(name.Trim(), isSetting)
-            ?? throw new DbException(SqlStates.InvalidParameterValue, $"time zone \"{name}\" not recognized");
+            ?? throw new DbException(SqlStates.InvalidParameterValue, $"time zone \"{name}\" not recognized") { IsOfRows = false };
     }
 
     /// <summary>As <see cref="Find"/>; null when there is none.</summary>

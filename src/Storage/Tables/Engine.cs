@@ -289,7 +289,9 @@ internal sealed partial class Engine : IDisposable
     /// <param name="writer">Null for the record of a prepared part. That and the commit of a prepared transaction need no gap.</param>
     internal void CheckRoom(uint spaceId, int length, Transaction? writer = null)
     {
-        if (length > maxTupleSize)
+        // The primary that has prepared a row may have had a higher limit.
+        bool isPromised = writer is { IsUnderOthersLocks: true } or { RowLockUse: RowLockUse.Seize };
+        if (length > maxTupleSize && !isPromised)
         {
             throw new DbException(
                 SqlStates.ProgramLimitExceeded,
@@ -299,7 +301,7 @@ internal sealed partial class Engine : IDisposable
 
         int size = RowArena.BlockSize(length);
         Room.Require(spaceId, size);
-        if (spaceId >= SystemSpaces.FirstUserSpace && writer is { IsUnderOthersLocks: false, RowLockUse: not RowLockUse.Seize })
+        if (spaceId >= SystemSpaces.FirstUserSpace && writer is not null && !isPromised)
         {
             Room.RequireGap(size);
         }

@@ -71,6 +71,33 @@ public sealed class InstanceSettingsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_names_the_member_that_would_not_archive()
+    {
+        InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--archive-dir", cluster.Sub("archive"));
+        await cluster.StartAsync("i2");
+        await ScenarioCluster.InSyncAsync(first, 2);
+
+        await ScenarioCluster.PatientlyAsync(first, "BACKUP");
+
+        await Poll.UntilAsync(
+            () => first.LogTail().Contains("NOT ARCHIVED while default_1_2 is the primary", StringComparison.Ordinal), seconds: 10);
+    }
+
+    [Fact]
+    public async Task A_machine_that_lacks_a_stored_time_zone_lets_admin_reset_it()
+    {
+        InstanceProcess instance = await cluster.StartAsync("i1");
+        await instance.ScalarAsync("ALTER DATABASE picodata SET timezone = 'Asia/Tokyo'");
+        await instance.StopAsync();
+        instance.Environment["TZDIR"] = Directory.CreateDirectory(cluster.Sub("no zones")).FullName;
+
+        await instance.StartAgainAsync();
+
+        Assert.Equal("UTC", await instance.ScalarAsync("SHOW timezone"));
+        await instance.ScalarAsync("ALTER DATABASE picodata RESET timezone");
+    }
+
+    [Fact]
     public async Task A_restore_goes_where_the_variables_make_the_instance_look()
     {
         using InstanceProcess instance = InstanceProcess.Planned(cluster.Sub(new string('ж', 60)), []);

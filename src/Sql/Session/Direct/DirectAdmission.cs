@@ -140,6 +140,7 @@ internal sealed class DirectAdmission(EvaluationContext evaluation, RoundTransac
             throw refusal.SendTo(first);
         }
 
+        refusal.Require(!keyed.ReadsOnlyHere || accesses.TrueForAll(one => Ticket.IsHere(one.Table, one.Bucket)), HomeReason.OtherRows);
         local.StopSharingView();
         return accesses;
     }

@@ -255,4 +255,26 @@ public sealed class CoordinatedStatementTests(DirectCluster cluster)
 
         return [.. lines, $"{await RowsAsync(t)}"];
     }
+
+    /// <summary>That owner may lack ICU, or have another version.</summary>
+    [Fact]
+    public async Task The_order_of_a_language_in_another_owners_index_is_not_trusted()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"""
+            CREATE TABLE w_{t} (tenant bigint, id int, name text COLLATE "sv-x-icu", PRIMARY KEY (tenant, id)) DISTRIBUTED BY (tenant);
+            CREATE INDEX ON w_{t} (tenant, name); INSERT INTO w_{t} SELECT id, g, 'n' || g FROM {t}, generate_series(1, 50) g
+            """);
+        string Range(long tenant) => $"SELECT id FROM w_{t} WHERE tenant = {tenant} AND name > 'N8' AND name < 'o' ORDER BY name LIMIT 1";
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await cluster.Processes.UntilAsync(
+            "a scan here is direct", async () => (await cluster.TellAsync(client, Range(cluster.Keys[0]))).IsDirect);
+
+        double before = await cluster.CountAtHomeAsync("other_rows");
+        await cluster.Processes.UntilAsync("the home reads the other owner's rows", async () =>
+        {
+            Assert.Equal(9, await RunAsync(client, $"{Range(cluster.Keys[0])}; {Range(cluster.OtherKeys[0])}"));
+            return await cluster.CountAtHomeAsync("other_rows") > before;
+        });
+    }
 }

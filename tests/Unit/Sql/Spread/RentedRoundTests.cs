@@ -43,6 +43,7 @@ public sealed class RentedRoundTests : IAsyncLifetime
     [InlineData("insert into t values (1, 5)", "23505")]
     [InlineData("select 1 / n from t where id = 1", "22012")]
     [InlineData("do $$ begin raise exception 'no'; end $$", "P0001")]
+    [InlineData("do $$ begin raise out_of_memory; end $$", "53200")]
     public async Task An_error_of_data_is_answered_while_the_ticket_holds(string sql, string state)
     {
         Assert.Contains($"\0C{state}\0", Encoding.UTF8.GetString((await RunAsync(sql, new OpenTicket())).Answer!));
@@ -51,8 +52,9 @@ public sealed class RentedRoundTests : IAsyncLifetime
 
     [Theory]
     [InlineData("select absent from t where id = 1")]
-    [InlineData("do $$ begin raise out_of_memory; end $$")]
-    [InlineData("do $$ begin raise lock_not_available; exception when others then null; end $$")]
+    [InlineData("do $$ begin perform repeat('x', 2000000000); end $$")]
+    [InlineData("do $$ begin perform repeat('x', 2000000000); exception when others then null; end $$")]
+    [InlineData("select now() at time zone ('Nowhere/' || n) from t where id = 1")]
     [InlineData("update t set n = 1 where id = 1; commit; set local work_mem = 'much'")]
     public async Task Other_errors_are_left_to_the_home(string sql) => Assert.Null((await RunAsync(sql, new OpenTicket())).Answer);
 
