@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -66,6 +67,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
         string kind = every > 1 && await Task.Run(LengthOfChain, cancel) < every ? " INCREMENTAL" : "";
         string option = sql.Parameter("backup_include_program")?.AsBool == true ? " OPTION (INCLUDE_PROGRAM = true)" : "";
         using PgClient session = await PgClient.BeginAsync(new LocalStream(sessions.Trusted), cancel);
+        await session.QueryAsync(NeutralSettings.All, cancel);
         try
         {
             Maker.IsUnasked = true;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -110,6 +111,7 @@ internal static class BackupCommand
             {
                 string path = parsed.GetValue(socket)!;
                 using PgClient client = await PgClient.ConnectAsync(path, stop.Token);
+                await client.QueryAsync(NeutralSettings.All, stop.Token);
                 Task<string?> making = AdminStatement.ScalarAsync(client, path, "BACKUP" + to + (parsed.GetValue(incremental) ? " INCREMENTAL" : "") + options, stop.Token);
                 if (!Console.IsErrorRedirected)
                 {

@@ -44,7 +44,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     {
         using BackedRows rows = BackedRows.Open(files, path, keys);
         string backup = rows.Manifest.Name;
-        await cluster.QueryAsync(ObjectLoad.SessionSettings, cancel);
+        await cluster.QueryAsync(NeutralSettings.All, cancel);
         if (await cluster.ScalarAsync($"SELECT pg_try_advisory_lock({LockKey})", cancel) != "t")
         {
             throw new ConfigException("another run is loading rows into this cluster right now");

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Picodata.Backup;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -12,6 +13,7 @@ internal static class LiveArchive
     /// <summary>Waits until all commits so far are archived, and returns the cluster's time of the call. Null after too long.</summary>
     public static async Task<DateTimeOffset?> CatchUpAsync(PgClient cluster, CancellationToken cancel)
     {
+        await cluster.QueryAsync(NeutralSettings.All, cancel);
         string now = (await cluster.ScalarAsync("SELECT extract(epoch FROM now()) * 1000000", cancel))!;
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks((long)decimal.Parse(now, CultureInfo.InvariantCulture) * 10);
 

@@ -43,6 +43,7 @@ internal sealed class LocalSql : IAsyncDisposable
         var stream = new LocalStream(new PgConnectionService(engine!, options, TimeProvider.System, NullLogger.Instance));
         PgClient client = await PgClient.BeginAsync(stream, cancel, database);
         sessions.Add((client, stream.Served));
+        await client.QueryAsync(NeutralSettings.All, cancel);
         return client;
     }
 

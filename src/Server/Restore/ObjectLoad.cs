@@ -30,10 +30,6 @@ internal sealed class ObjectLoad(
     Func<IReadOnlyCollection<uint>, ReplayedRows> readRows,
     Action<string, long, long> progress)
 {
-    /// <summary>A restore is long, and its session is idle while the command reads.</summary>
-    public const string SessionSettings =
-        "SET statement_timeout = 0; SET idle_session_timeout = 0; SET default_transaction_isolation = 'read committed'";
-
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100), OutcomePatience = TimeSpan.FromSeconds(30);
 
     /// <summary>The report that <see cref="RunAsync"/> would give now. Nothing is changed.</summary>
@@ -85,13 +81,7 @@ internal sealed class ObjectLoad(
         PgClient session = await connect(database, cancel);
         try
         {
-            await session.QueryAsync(SessionSettings, cancel);
-            if (database is null)
-            {
-                // The database's owner can set a path on which a stored function hides a built-in one. It would run as admin.
-                await session.QueryAsync("SET search_path = pg_catalog", cancel);
-            }
-
+            await session.QueryAsync(database is null ? NeutralSettings.All : NeutralSettings.ForOwnPath, cancel);
             return session;
         }
         catch

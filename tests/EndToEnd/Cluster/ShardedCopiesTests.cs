@@ -121,6 +121,14 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
             CREATE TABLE s.t (id int PRIMARY KEY, a numeric DEFAULT nextval('a'), b nested DEFAULT nextval('b'), c drawn, v int);
             CREATE SEQUENCE s.own OWNED BY s.t.id; CREATE SEQUENCE free; CREATE TABLE keyless (n int)
             """);
+        await cluster.Home.ScalarAsync("CREATE DATABASE shop");
+        await cluster.Home.ScalarAsync("ALTER DATABASE shop SET default_transaction_read_only = on");
+        await using (var shop = new Npgsql.NpgsqlConnection($"{cluster.Home.ConnectionString};Database=shop"))
+        {
+            await shop.OpenAsync();
+            await new Npgsql.NpgsqlCommand("BEGIN READ WRITE; CREATE TABLE t (id serial PRIMARY KEY); COMMIT", shop).ExecuteNonQueryAsync();
+        }
+
         await cluster.UntilPlacedAsync();
         await cluster.Home.ScalarAsync("INSERT INTO s.t (id, v) VALUES (1, 0); INSERT INTO s.t VALUES (0, 'NaN', 0, 0, 0)");
         await cluster.Home.ScalarAsync("BEGIN; UPDATE s.t SET v = 1 WHERE id = 1; PREPARE TRANSACTION 'x'");
@@ -136,7 +144,7 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         Assert.Equal(0L, await restored.ScalarAsync("SELECT count(*) FROM pg_prepared_xacts"));
         Assert.Equal("201 201 201", await restored.ScalarAsync("INSERT INTO s.t (id) VALUES (201) RETURNING concat_ws(' ', a, b, c)"));
         Assert.Equal(201L, await restored.ScalarAsync("SELECT nextval('s.own')"));
-        Assert.Matches(@"check them: free in \w+\n", output);
+        Assert.Matches(@"check them: public.free in \w+\n", output);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -30,7 +31,7 @@ internal sealed class BackupJobs(InstanceContext here, TrialRestore trial, Shelf
             using PgClient session = await connect(cancel);
 
             // an administrator's limit for statements is not meant for this
-            await session.QueryAsync("SET statement_timeout = 0", cancel);
+            await session.QueryAsync(NeutralSettings.ForOwnPath, cancel);
             string? name = await session.ScalarAsync(order.Work == HomeWork.BackUp ? "BACKUP" : "BACKUP INCREMENTAL", cancel);
             last = last! with { Backup = name, Notes = [.. session.Notices] };
         });

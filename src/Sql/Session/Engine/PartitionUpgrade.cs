@@ -153,12 +153,9 @@ internal sealed class PartitionUpgrade(SqlEngine engine)
         ISqlSession session = engine.OpenSession(new SessionOptions(admin, database, IsAdminSocket: true) { IsCounted = false });
         await using (session.ConfigureAwait(false))
         {
-            // The database's owner can give its sessions other defaults.
             await session.SimpleQueryAsync(
-                $"""
-                SET application_name = 'partition upgrade'; SET search_path = pg_catalog; SET statement_timeout = 0;
-                SET lock_timeout = {waitMs}; SET default_transaction_isolation = 'read committed'; SET default_transaction_read_only = off
-                """, IgnoredOutput.Instance, closing.Token).ConfigureAwait(false);
+                $"{NeutralSettings.All}; SET application_name = 'partition upgrade'; SET lock_timeout = {waitMs}",
+                IgnoredOutput.Instance, closing.Token).ConfigureAwait(false);
             await session.SimpleQueryAsync(
                 $"ALTER TABLE IF EXISTS {Identifiers.Qualify(partition.Schema, partition.Name)} SET ({RowsInRoot.Parameter})",
                 IgnoredOutput.Instance, closing.Token).ConfigureAwait(false);

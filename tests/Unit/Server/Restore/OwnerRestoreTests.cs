@@ -98,6 +98,7 @@ public sealed class OwnerRestoreTests
         using PgClient admin = await cluster.Bench.ConnectAsync(PgClient.FirstDatabase);
         Assert.Contains("ran as admin", (await Assert.ThrowsAsync<PgServerException>(() => admin.LogAsync("a", default))).Message);
 
+        await cluster.RunAsync("ALTER DATABASE picodata SET default_transaction_read_only = on");
         Assert.Empty((await cluster.RestoreAsync(ObjectBench.Database("shop", "twin"))).LeftOut);
         Assert.Equal("a|a", await cluster.RunAsync("TABLE u", "twin"));
     }
