@@ -32,12 +32,15 @@ internal sealed class SessionWork(
     /// <summary>At an owner, a lock can outlive its transaction for about so long. A shorter lock_timeout is left to the home.</summary>
     private static readonly TimeSpan LateRelease = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Numbers the time limits of all sessions.</summary>
+    private static long limits;
+
     private readonly Lock gate = new();
     private readonly RunningStatement.Ending ending = new() { Slice = engine.NewSlice(), Values = values };
     private readonly SessionTimeouts timeouts = new(settings);
     private CancellationTokenSource source = new();
     private CancelReason reason;
-    private ITimer? limit;
+    private (long Number, ITimer Timer)? limit;
     private bool isAbandoned;
     private MissedCancel missedCancel;
 
@@ -83,7 +86,7 @@ internal sealed class SessionWork(
     /// <inheritdoc cref="DirectHandover.WatchCancels"/>
     public void WatchCancels(Action<bool> missed) => missedCancel.Watcher = missed;
 
-    /// <param name="call">The <see cref="QueryStart"/> of the call whose time limit has run out; null for whichever is running.</param>
+    /// <param name="call">The number of the time limit that has run out; null for whichever call is running.</param>
     public void Cancel(CancelReason why, long? call = null)
     {
         bool isMissed;
@@ -94,7 +97,7 @@ internal sealed class SessionWork(
             {
                 missedCancel.NoteArrival(engine.Time);
             }
-            else if (IsRunning && reason == CancelReason.None && (call is null || (limit is not null && call == QueryStart)))
+            else if (IsRunning && reason == CancelReason.None && (call is null || (limit is not null && call == limit.Value.Number)))
             {
                 reason = why;
                 ending.IsWanted = true;
@@ -184,14 +187,22 @@ internal sealed class SessionWork(
 
         memory.Limit = engine.Parameters.StatementMemoryLimit;
         ending.Values.Begin(memory.Limit);
+        RestartLimit();
+    }
+
+    /// <summary>Each statement of a script has its own <c>statement_timeout</c>, as the setting is when it begins.</summary>
+    public void RestartLimit()
+    {
         TimeSpan most = StatementLimit;
-        if (most > TimeSpan.Zero)
+        if (most > TimeSpan.Zero || limit is not null)
         {
             // A timer may fire after it was disposed of, when a rented session serves another client.
+            long number = Interlocked.Increment(ref limits);
             lock (gate)
             {
-                limit = engine.Time.CreateTimer(
-                    call => Cancel(CancelReason.StatementTimeout, (long)call!), QueryStart, most, Timeout.InfiniteTimeSpan);
+                limit?.Timer.Dispose();
+                limit = most <= TimeSpan.Zero ? null : (number, engine.Time.CreateTimer(
+                    call => Cancel(CancelReason.StatementTimeout, (long)call!), number, most, Timeout.InfiniteTimeSpan));
             }
         }
     }
@@ -223,11 +234,10 @@ internal sealed class SessionWork(
         }
 
         LastQuery = keepsText ? LastQuery : BeginningOf(LastQuery);
-        limit?.Dispose();
-        limit = null;
         lock (gate)
         {
-            IsRunning = false;
+            limit?.Timer.Dispose();
+            (limit, IsRunning) = (null, false);
             if (reason != CancelReason.None)
             {
                 engine.Cancels.Remove(ending.Slice!);

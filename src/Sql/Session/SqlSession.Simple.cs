@@ -88,6 +88,11 @@ public sealed partial class SqlSession
                 return;
             }
 
+            if (i > 0)
+            {
+                work.RestartLimit();
+            }
+
             control.CheckNotFailed(statement);
             transaction.IsAlone = script.Count == 1;
             control.IsLast = i == script.Count - 1;

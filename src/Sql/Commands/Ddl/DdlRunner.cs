@@ -26,12 +26,12 @@ internal sealed class DdlRunner(
 
     /// <summary>Runs a change and returns its command tag. The client gets only the notices of the last attempt.</summary>
     public ValueTask<string> RunAsync(Statement statement, Func<DdlContext, string> run) =>
-        (transaction.IsReadOnly && transaction.InBlock) || instance.IsStandby
+        (transaction.IsReadOnly && (transaction.InBlock || transaction.Storage is not null)) || instance.IsStandby
             ? ValueTask.FromException<string>(new DbException(
                 SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction"))
             : ChangeAsync(statement, run);
 
-    /// <summary>Drops the tables with ON COMMIT DROP, just before the commit. The user and the modes of that moment do not matter.</summary>
+    /// <summary>Drops the tables with ON COMMIT DROP, just before the commit. The present user and modes do not matter.</summary>
     public async ValueTask DropAtCommitAsync()
     {
         uint[] spaces = [.. transaction.DropAtCommit];
