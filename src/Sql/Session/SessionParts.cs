@@ -161,7 +161,7 @@ internal sealed class SessionParts
             Explain = explainer,
             Snapshots = core.Evaluation.FindFeature<SessionSnapshots>()!,
             Backups = new BackupFamily(
-                new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
+                new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner, core.Login.Name),
                 new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
                 new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users)),
             Plugins = new PluginCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner, Ddl),

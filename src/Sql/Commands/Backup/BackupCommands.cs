@@ -8,7 +8,8 @@ namespace Picodata.Sql.Commands;
 
 /// <summary>Runs <c>BACKUP</c> and <c>pico_create_restore_point</c> (docs/internals/backup.md).</summary>
 internal sealed class BackupCommands(
-    IInstance instance, ICommandTransaction transaction, PendingNotices notices, IStatementRights rights, IStatementRunner runner)
+    IInstance instance, ICommandTransaction transaction, PendingNotices notices, IStatementRights rights, IStatementRunner runner,
+    string initiator)
 {
     public static readonly ResultColumn[] BackupColumns = [new("backup_dir_name", SqlType.Text)];
 
@@ -54,7 +55,7 @@ internal sealed class BackupCommands(
             {
                 IsPartial = isPartial,
                 Verified = backup.Verified,
-                User = rights.Actor.Name,
+                User = initiator,
             };
             BackupAnswer made = await make(wish, either.Token).ConfigureAwait(false);
             foreach (string remark in made.Remarks)

@@ -113,7 +113,8 @@ internal static class DefaultPrivilegeDdl
         .. now.Routines.Where(routine => own.Contains(routine.Oid) && before.RoutineIn(routine.Schema.Oid, routine.Name) is null).Select(
             routine => (DefaultPrivileges.Routines, routine.Schema.Oid, AccessObject.Of(routine))),
         .. now.Schemas.Where(schema => own.Contains(schema.Oid) && !schema.IsTemporary && before.FindSchema(schema.Oid) is null)
-            .Where(schema => schema.Name != LargeObjectEntry.Schema).Select(schema => (DefaultPrivileges.Schemas, 0u, AccessObject.Of(schema))),
+            .Where(schema => schema.Name != LargeObjectEntry.Schema)
+            .Select(schema => (DefaultPrivileges.Schemas, 0u, AccessObject.Of(schema))),
     ];
 
     private static bool NumbersHidden(CatalogSnapshot catalog, Relation relation) =>

@@ -22,6 +22,13 @@ internal static class ReassignOwned
             }
         }
 
+        foreach (SchemaDef schema in context.Catalog.Schemas.Where(one => one.Extensions.Any(own => roles.Contains(own.Owner))).ToArray())
+        {
+            CreatedExtension[] given = [.. schema.Extensions.Select(own => roles.Contains(own.Owner) ? own with { Owner = heir } : own)];
+            context.PutSchema(schema with { Extensions = given });
+            context.Reload();
+        }
+
         LargeObjectOwners.Reassign(context, roles, heir);
         foreach (DatabaseDef database in context.Catalog.Namespaces.Databases.Where(database => roles.Contains(database.Owner)).ToArray())
         {

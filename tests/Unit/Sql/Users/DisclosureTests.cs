@@ -183,4 +183,18 @@ public sealed class DisclosureTests
 
         Assert.Equal("(0)", await server.RunAsync("select length(lo_get(lo_create(4201)))"));
     }
+
+    [Fact]
+    public async Task A_former_owner_cannot_drop_an_extension_with_the_columns_of_its_heir()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("create user ann; create user bob; grant create on database picodata to ann");
+        await using SqlClient ann = server.LogIn("ann"), bob = server.LogIn("bob");
+        await ann.RunAsync("create extension citext");
+
+        await server.RunAsync("reassign owned by ann to bob");
+
+        Assert.Null(await ann.TryAsync("drop extension citext cascade", SqlStates.InsufficientPrivilege));
+        await bob.RunAsync("drop extension citext");
+    }
 }
