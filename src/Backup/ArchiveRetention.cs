@@ -22,6 +22,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
     /// <param name="cluster">Whose; null: there must be one cluster only, else <see cref="BackupException"/> names them.</param>
     public void Run(string shelf, RetentionRule rule, IReadOnlyList<string> archives, Guid? cluster = null)
     {
+        BackupShelf.FinishDeletions(files, shelf, removed);
         IReadOnlyList<ShelvedBackup> shelved = BackupShelf.List(files, shelf);
         if (!shelved.Any(backup => backup.Manifest is not null && (cluster is null || backup.Manifest.ClusterUuid == cluster)))
             return;

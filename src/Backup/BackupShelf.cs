@@ -15,6 +15,9 @@ public sealed record ShelvedBackup(string Name, BackupManifest? Manifest, string
 /// <summary>The directory in which backups stand, each in its own by its name.</summary>
 public static class BackupShelf
 {
+    /// <summary>An empty file that tells a half-deleted backup from a damaged one.</summary>
+    private const string DeletionMark = "deleting";
+
     /// <summary>A bucket is far away: hundreds of manifests would take long one after the other.</summary>
     private const int AskedAtOnce = 8;
 
@@ -79,7 +82,31 @@ public static class BackupShelf
         if (later.Count > 0)
             throw new BackupException($"{directory} was not removed, because incremental backups depend on it; delete these first, or together with it: {string.Join(", ", later)}");
         FileTree.Remove(files, directory + RepairData.FolderEnding);
+        try
+        {
+            using IFile mark = files.Create(Path.Combine(directory, DeletionMark));
+            mark.Sync();
+            files.SyncDirectory(directory);
+        }
+        catch (IOException)
+        {
+            // The disk may be full, or an earlier attempt has left the mark.
+        }
+
         Remove(files, directory);
+    }
+
+    /// <summary>Removes the rest of each backup whose deletion was interrupted.</summary>
+    internal static void FinishDeletions(IFileSystem files, string root, Action<string> removed)
+    {
+        foreach (string directory in Names(files, root).Select(name => Path.Combine(root, name)).ToArray())
+        {
+            if (files.FileExists(Path.Combine(directory, DeletionMark)) && !files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
+            {
+                Remove(files, directory);
+                removed(directory);
+            }
+        }
     }
 
     /// <summary>
@@ -98,9 +125,9 @@ public static class BackupShelf
     internal static void Remove(IFileSystem files, string directory)
     {
         // the manifest first, the mark last: whatever an interruption leaves tells what it is
-        foreach (FileEntry entry in files.List(directory).OrderBy(entry => entry.Name switch { BackupManifest.FileName => 0, BackupManifest.Mark => 2, _ => 1 }))
+        foreach (FileEntry entry in files.List(directory).OrderBy(entry => entry.Name switch { BackupManifest.FileName => 0, BackupManifest.Mark or DeletionMark => 2, _ => 1 }))
         {
-            if (entry.Name == BackupManifest.Mark)
+            if (entry.Name is BackupManifest.Mark or DeletionMark)
                 files.SyncDirectory(directory);
             files.Delete(Path.Combine(directory, entry.Name));
             if (entry.Name == BackupManifest.FileName)
@@ -121,6 +148,8 @@ public static class BackupShelf
         {
             if (files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
                 return new ShelvedBackup(name, BackupManifest.Read(files, directory), null);
+            if (files.FileExists(Path.Combine(directory, DeletionMark)))
+                return new ShelvedBackup(name, null, "its deletion was interrupted; the next prune completes it") { IsUnfinished = true };
             return files.FileExists(Path.Combine(directory, BackupManifest.Mark)) || files.List(directory).Count == 0
                 ? new ShelvedBackup(name, null, "unfinished: the backup is in progress, or its instance was killed while making it") { IsUnfinished = true }
                 : new ShelvedBackup(name, null, $"{BackupManifest.FileName} is missing: the backup was partly deleted, or the file was removed");

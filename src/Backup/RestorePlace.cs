@@ -94,7 +94,10 @@ public sealed class RestorePlace : IDisposable
         if (!files.DirectoryExists(directory) || !files.DirectoryExists(System.IO.Path.Combine(directory, Kept)))
             throw new BackupException($"{directory} has no {Kept}: there is nothing to undo");
         using var place = new RestorePlace(files, directory, identity);
+        bool wasInterrupted = new[] { BringBack, PutAway, PutIn }.Any(place.IsOfUndo);
         place.steps.Finish();
+        if (wasInterrupted)
+            return;
         files.CreateDirectory(place.Path);
         place.Begin(BringBack);
     }
@@ -117,11 +120,18 @@ public sealed class RestorePlace : IDisposable
 
     private string Of(string name) => System.IO.Path.Combine(directory, name);
 
+    /// <summary>The later steps are those of a restore too. Their file is renamed from step to step, and is empty for a restore.</summary>
+    private bool IsOfUndo(string step) =>
+        files.FileExists(Of(step)) && (step == BringBack || BackupManifest.ReadWhole(files, Of(step)).Length > 0);
+
     private void Begin(string step)
     {
         files.SyncDirectory(Path);
         using (IFile mark = files.Create(Of(step)))
+        {
+            mark.Write(0, step == BringBack ? "undo\n"u8 : []);
             mark.Sync();
+        }
         files.SyncDirectory(directory);
         steps.Finish();
     }

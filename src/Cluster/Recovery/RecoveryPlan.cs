@@ -137,6 +137,12 @@ public sealed class RecoveryPlan
             return text.Append(CultureInfo.InvariantCulture, $"\n NOTHING TO RECOVER: {Obstacle}\n").ToString();
         }
 
+        foreach (RecoveryVoice starting in voices.Where(voice => voice.IsStarting))
+        {
+            text.Append(CultureInfo.InvariantCulture, $"\n WARNING: the instance at {starting.Address} is starting.")
+                .Append(" If an earlier recovery has chosen it, wait for it: this plan would found a second cluster.\n");
+        }
+
         text.Append("\n MAY BE MISSING\n");
         foreach (RecoverySight holder in Kept.Select(voice => voice.Sight!).Prepend(sight))
         {

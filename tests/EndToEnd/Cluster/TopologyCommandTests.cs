@@ -32,6 +32,26 @@ public sealed class TopologyCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_waiting_command_does_not_override_a_later_order()
+    {
+        InstanceProcess first = await cluster.StartAsync("i1");
+        using var waiting = System.Diagnostics.Process.Start(
+            new System.Diagnostics.ProcessStartInfo(InstanceProcess.Program, ["replication-factor", "3", "--peer", first.IprotoAddress])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
+        while (await waiting.StandardOutput.ReadLineAsync() is { } line && !line.Contains("more instance", StringComparison.Ordinal))
+        {
+            Assert.DoesNotContain("in sync", line, StringComparison.Ordinal);
+        }
+
+        await SaysAsync(first, 0, "start 1 more instance", "replication-factor", "2", "--no-wait");
+
+        Assert.Contains("has replaced the request", await waiting.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_drained_replicaset_is_expelled_by_name_and_no_row_is_lost()
     {
         InstanceProcess first = await cluster.StartAsync("i1");

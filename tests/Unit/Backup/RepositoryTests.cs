@@ -143,6 +143,29 @@ public sealed class RepositoryTests
     }
 
     [Fact]
+    public async Task A_power_loss_at_any_step_of_a_prune_leaves_no_damage_and_the_next_one_ends_the_work()
+    {
+        await using ArchivedHistory history = await FillAsync();
+        string newest = history.BackUp().Name;
+        static void Prune(ModelledDisk disk) => new ArchiveRetention(disk, _ => { }, Never).Run(Shelf, new(1), []);
+        for (int step = 1; ; step++)
+        {
+            ModelledDisk disk = Clone(history.Disk);
+            disk.PowerLossAt = disk.Operations + step;
+            if (Record.Exception(() => Prune(disk)) is null && !disk.IsDark)
+            {
+                Assert.True(step > 10);
+                return;
+            }
+
+            disk = disk.AfterPowerLoss(Survival.Random, step);
+            Assert.Empty(new ShelfScrub(disk, Never).FindDamage(Shelf, ArchivedHistory.Cluster));
+            Prune(disk);
+            Assert.Equal([newest], BackupShelf.Names(disk, Shelf).Where(name => disk.List($"{Shelf}/{name}").Count > 0));
+        }
+    }
+
+    [Fact]
     public async Task A_copy_in_an_object_storage_follows_a_growing_archive_and_restores_alone()
     {
         await using ArchivedHistory history = await FillAsync(isEncrypted: true);

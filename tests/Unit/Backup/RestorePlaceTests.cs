@@ -35,6 +35,28 @@ public sealed class RestorePlaceTests
     }
 
     [Fact]
+    public void An_undo_that_is_repeated_after_an_interruption_does_not_undo_itself()
+    {
+        int interrupted = 0;
+        for (int at = 1; at <= 60; at++)
+        {
+            ModelledDisk disk = Begin();
+            Restore(disk);
+            disk.PowerLossAt = disk.Operations + at;
+            _ = Record.Exception(() => RestorePlace.Undo(disk, Place, Replacement.Identity));
+            ModelledDisk found = disk.AfterPowerLoss((Survival)(at % 4), at);
+            if (found.List(Place).Any(entry => entry.Name.StartsWith("restore.step", StringComparison.Ordinal)))
+            {
+                RestorePlace.Undo(found, Place, Replacement.Identity);
+                Assert.Equal(WholeOld, Look(found, Place));
+                interrupted++;
+            }
+        }
+
+        Assert.InRange(interrupted, 3, 60);
+    }
+
+    [Fact]
     public void When_the_power_goes_a_start_finds_the_one_or_the_other_whole()
     {
         var seen = new HashSet<string>();
