@@ -10,7 +10,7 @@ public sealed partial class Database
     /// <summary>LSN behind which the oldest log of the directory begins; null when there is no log.</summary>
     public long? OldestLogLsn()
     {
-        string? oldest = LogCatchUp.Logs(environment.Files, options.Directory).FirstOrDefault();
+        string? oldest = LogCatchUp.Logs(environment.Files, Options.Directory).FirstOrDefault();
         return oldest is null ? null : LogFileReader.ReadHeader(environment.Files, oldest).VClock[LogComponent];
     }
 

@@ -185,11 +185,11 @@ public sealed partial class Database
     public string? WhyUnwritable(bool tries)
     {
         IFileSystem files = environment.Files;
-        string path = Path.Combine(options.Directory, "trial" + LogFileName.InProgress);
+        string path = Path.Combine(Options.Directory, "trial" + LogFileName.InProgress);
         try
         {
-            if (files.AvailableBytes(options.Directory) < TrialBytes)
-                return $"no space is left on the disk of {options.Directory}";
+            if (files.AvailableBytes(Options.Directory) < TrialBytes)
+                return $"no space is left on the disk of {Options.Directory}";
             if (!tries)
                 return null;
             if (files.FileExists(path))
@@ -229,7 +229,7 @@ public sealed partial class Database
     /// <param name="lastLsn">No further than this, in whole transactions.</param>
     public LogCatchUp? OpenCatchUp(long afterLsn, long lastLsn = long.MaxValue) =>
         LogCatchUp.Open(
-            environment.Files, options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn),
+            environment.Files, Options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn),
             new LogReadOptions { Memory = Engine.WorkMemory, Shared = pipeline.LargeBlocks });
 
     /// <summary>Asked when files are removed: the LSN from which on logs are needed by others; null: none is. See <see cref="StorageOptions.PinnedLogShare"/>.</summary>

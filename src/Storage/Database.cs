@@ -28,15 +28,14 @@ public sealed partial class Database : IAsyncDisposable
     private readonly Checkpointer checkpointer;
     private readonly FileRemoval removal;
     private readonly BackgroundWork background = new();
-    private readonly Lock reconfiguring = new();
     private readonly (Guid Instance, Guid Replicaset) uuids;
-    private volatile StorageOptions options;
+    private readonly LiveOptions live;
     private volatile IAnswerGate? answers;
     private int disposed;
 
     private Database(StorageOptions options, StorageEnvironment environment, IDisposable directoryLock, Engine engine, RecoveredState state, RecoveryReport report)
     {
-        this.options = OpenedWith = options;
+        live = new LiveOptions(options);
         this.environment = environment;
         this.directoryLock = directoryLock;
         Engine = engine;
@@ -47,11 +46,11 @@ public sealed partial class Database : IAsyncDisposable
             uuids = (state.Instance, StateRows.ReplicasetUuid(view));
             replicaId = StateRows.ReplicaId(view, state.Instance) ?? 1;
         }
-        removal = new FileRemoval(environment, () => this.options);
+        removal = new FileRemoval(environment, () => Options);
         var headers = new FileHeaders(state.Instance, state.Lines.Continue(state.Clock.Signature, (uint)environment.Random.Next()), state.Snapshot is null ? ReplicasetUuid : null);
-        var writer = new LogWriter(environment, () => this.options, headers, state.PreviousLog);
+        var writer = new LogWriter(environment, () => Options, headers, state.PreviousLog);
         pipeline = new CommitPipeline(engine, environment, state.Clock, replicaId, writer, options.WalMode, () => removal.Run(diskIsFull: true));
-        checkpointer = new Checkpointer(engine, pipeline, environment, () => this.options, headers, removal, state.Snapshot?.Clock, state.LogBytes);
+        checkpointer = new Checkpointer(engine, pipeline, environment, () => Options, headers, removal, state.Snapshot?.Clock, state.LogBytes);
         engine.Start(pipeline, state.Clock.Signature);
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
         Scrub = new FileScrub(this, pipeline, removal, environment, background);
@@ -61,7 +60,7 @@ public sealed partial class Database : IAsyncDisposable
     }
 
     /// <summary>The options before any <see cref="Reconfigure"/>.</summary>
-    public StorageOptions OpenedWith { get; }
+    public StorageOptions OpenedWith => live.Initial;
 
     public FileScrub Scrub { get; }
 
@@ -76,7 +75,7 @@ public sealed partial class Database : IAsyncDisposable
     public Guid ReplicasetUuid => uuids.Replicaset;
 
     /// <summary>The options in force.</summary>
-    public StorageOptions Options => options;
+    public StorageOptions Options => live.Current;
 
     /// <summary>What recovery skipped and remarked.</summary>
     public RecoveryReport Recovery { get; }
@@ -135,18 +134,11 @@ public sealed partial class Database : IAsyncDisposable
     public CommitPace PaceWork(CancellationToken cancel) => new(() => pipeline.DurableNumber, environment.Time, cancel);
 
     /// <summary>Changes live options; the others must stay as they are.</summary>
-    public void Reconfigure(Func<StorageOptions, StorageOptions> change)
+    public void Reconfigure(Func<StorageOptions, StorageOptions> change) => live.Change(change, next =>
     {
-        lock (reconfiguring)
-        {
-            StorageOptions now = options, next = change(now);
-            if (next.Directory != now.Directory || (next.WalMode == WalMode.None) != (now.WalMode == WalMode.None) || next.MaxTupleSize != now.MaxTupleSize)
-                throw new ArgumentException("the directory, whether the log is enabled, and the maximum tuple size cannot change while the instance runs", nameof(change));
-            Engine.Room.Limit = next.MemtxMemory;
-            environment.OnRowLimit?.Invoke(next.MemtxMemory);
-            options = next;
-        }
-    }
+        Engine.Room.Limit = next.MemtxMemory;
+        environment.OnRowLimit?.Invoke(next.MemtxMemory);
+    });
 
     /// <summary>Stops background work, makes the log durable and closes it with its EOF marker, releases the lock.</summary>
     public async ValueTask DisposeAsync()

@@ -154,7 +154,8 @@ internal sealed partial class DirectRelay(
         await BeginStepAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread || Client.Read(buffer, session, home.Find) is not { } round)
+            if (home.Rest?.Session is not { } session || !direct.Places.IsSpread
+                || Client.Read(buffer, session, home.Find) is not { } round)
             {
                 return 0;
             }

@@ -171,7 +171,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         var order = new BackupOrder(root, about, database.InstanceUuid, configured)
         {
             Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir),
-            Parts = parts.Sources(BackupParts.ProtectionOf(here.Config), remark => Add(remarks, remark)),
+            Parts = parts.Sources(here.Config.ArchiveProtection, remark => Add(remarks, remark)),
             IsCopyOnly = wish.Owner is not null,
         };
         var origin = new ArchiveOrigin(member.Identity.ClusterUuid, database.InstanceUuid, reign.Term, database.LogComponent, database.Reigns());

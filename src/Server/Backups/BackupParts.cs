@@ -35,11 +35,7 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
         .Select(name => $"replicaset {name} holds no rows and could not be reached. Make another backup when it is back: "
             + "once it has rows, this backup may lead to no later point in time");
 
-    /// <summary>How an instance protects the logs that it archives.</summary>
-    public static string ProtectionOf(InstanceConfig config) =>
-        $"{(config.BackupSigningKey is null ? "NOT " : "")}signed and {(config.BackupEncryptionKey is null ? "NOT " : "")}encrypted";
-
-    /// <param name="protection">The home's <see cref="ProtectionOf"/>.</param>
+    /// <param name="protection">The home's <see cref="InstanceConfig.ArchiveProtection"/>.</param>
     /// <param name="remark">Receives what the administrator should know.</param>
     public IReadOnlyList<PartSource> Sources(string protection, Action<string> remark) =>
     [

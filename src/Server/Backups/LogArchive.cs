@@ -63,7 +63,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     private LogArchiver ArchiverOf(string directory)
     {
         string root = member.IsHome ? directory : ArchiveRun.RootOfParts(directory, member.Identity.ClusterUuid);
-        return new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
+        return new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Keys = new(ReadArchiveSeal, here.Time) };
     }
 
     private Guid LogOf(DataPath path) => member.IsHome ? member.Identity.ClusterUuid : path.Database.ReplicasetUuid;

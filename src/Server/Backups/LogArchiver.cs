@@ -28,18 +28,17 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     /// <summary>So often at most it notes the newest marks beside the logs.</summary>
     private readonly TimeSpan marksPace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 10_000 : 400);
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1), KeysPace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1);
 
     private const int PieceBytes = 4 << 20;
 
-    /// <summary>Asked when a run begins, and now and then during it; gives null where logs are archived in clear. Throws what the archive's disk throws when a key cannot be used: nothing is archived then.</summary>
-    public Func<ArchiveSeal?> Seal { get; init; } = static () => null;
+    /// <summary>Nothing is archived while a run cannot get its keys.</summary>
+    public ArchiveKeys Keys { get; init; } = new(static () => null, time);
 
     /// <summary>Each time costs the disk a sync, and a storage that counts its calls several of them.</summary>
     private readonly TimeSpan pace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 500 : 150);
 
     private IArchiveWriter? run;
-    private (ArchiveSeal? Seal, long ReadAt) keys;
     private volatile ArchiveFigures figures = new(0, null, null, 0, null);
     private int begun;
     private Task working = Task.CompletedTask;
@@ -135,7 +134,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                     ? throw new IOException(
                         $"{later.Path} is from term {later.Term}, and the current term is {origin.Term}: either there is a newer primary already, "
                         + "or this instance was restored from a disk image; in that case set a new archive_dir and run BACKUP")
-                    : (archive.WhereToGoOn(oldest), archive.End, archive.Logs.Count > 0 && archive.Logs[^1].IsSealed && Seal() is null);
+                    : (archive.WhereToGoOn(oldest), archive.End, archive.Logs.Count > 0 && archive.Logs[^1].IsSealed && Keys.Take() is null);
             }, cancel);
         term = origin.Term;
         if (end > 0 && end < place)
@@ -216,37 +215,17 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     /// <summary>Ends the run if a key file was replaced, because a run has one set of keys.</summary>
     private async Task FollowKeysAsync(CancellationToken cancel)
     {
-        if (run is { } old && keys.Seal is { } used && time.GetElapsedTime(keys.ReadAt) >= KeysPace)
+        if (run is { } old && Keys.AreDue && await OnTargetAsync(Keys.WereReplaced, cancel))
         {
-            keys = (used, time.GetTimestamp());
-            if (await OnTargetAsync(() => StillApplies(used), cancel))
-            {
-                return;
-            }
-
             await OnTargetAsync(() => { old.Finish(isLast: false); old.NoteMarks(); return 0; }, cancel);
             Abandon();
             log.LogInformation("the archive {Root} uses the new keys after LSN {Lsn}", root, archived);
         }
     }
 
-    /// <summary>A key file that cannot be read, as while it is being replaced, does not hold the archive up.</summary>
-    private bool StillApplies(ArchiveSeal used)
-    {
-        try
-        {
-            return used.HasKeysOf(Seal());
-        }
-        catch (IOException)
-        {
-            return true;
-        }
-    }
-
     private IArchiveWriter Begin(string data, ArchiveOrigin origin, long place)
     {
-        ArchiveSeal? seal = Seal();
-        keys = (seal, time.GetTimestamp());
+        ArchiveSeal? seal = Keys.Take();
         IArchiveWriter writer = BackupPath.IsInBucket(root)
             ? new BucketArchive(files, root, origin, place, begun++, seal: seal)
             : ArchiveRun.Begin(files, root, origin, place, seal: seal);

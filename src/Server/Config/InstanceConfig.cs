@@ -114,6 +114,9 @@ internal sealed class InstanceConfig
     /// <summary>Null: backups are not encrypted.</summary>
     public string? BackupEncryptionKey => Text("instance.backup_encryption_key");
 
+    /// <summary>Says in words what these keys do to the archive.</summary>
+    public string ArchiveProtection => $"{(BackupSigningKey is null ? "NOT " : "")}signed and {(BackupEncryptionKey is null ? "NOT " : "")}encrypted";
+
     public string AdminSocket => Path.GetFullPath(Text("instance.admin_socket") ?? Path.Combine(InstanceDir, "admin.sock"));
 
     public string? InstanceName => Text("instance.name");

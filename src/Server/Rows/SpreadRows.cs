@@ -175,7 +175,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         try
         {
             IFileSystem files = here.ReachableAt(sql.Parameter("backup_rate")?.AsInt ?? 0, cancel);
-            string? protection = ArchivedLsn() is null ? null : BackupParts.ProtectionOf(here.Config);
+            string? protection = ArchivedLsn() is null ? null : here.Config.ArchiveProtection;
             new PartWriter(files, database, image, order, send) { ArchiveProtection = protection }.Write(here.Chance.NextUuid, cancel);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)

@@ -249,16 +249,11 @@ public sealed partial class SqlParser
             columns = ParenthesizedNames();
         }
 
-        string? tier = null;
-        if (Word == Keyword.In && IsWord(in Peek(1), "tier"))
-        {
-            _at += 2;
-            tier = TierName();
-            if (isGlobal)
-            {
-                Unused(UnusedClause.Tier);
-            }
-        }
+        bool hasTier = Word == Keyword.In && IsWord(in Peek(1), "tier");
+        _at += hasTier ? 2 : 0;
+        string? tier = hasTier ? TierName() : null;
+        if (isGlobal && hasTier)
+            Unused(UnusedClause.Tier);
 
         return new Distribution(isGlobal, columns, tier) { Position = position };
     }

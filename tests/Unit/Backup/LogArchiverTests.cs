@@ -32,7 +32,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
     {
         target.CreateDirectory(Data);
         watched = new WatchedFileSystem(target);
-        archiver = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance) { Seal = () => seal };
+        archiver = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance) { Keys = new(() => seal, TimeProvider.System) };
     }
 
     public async ValueTask InitializeAsync()

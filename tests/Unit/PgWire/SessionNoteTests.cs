@@ -52,7 +52,7 @@ public sealed class SessionNoteTests : IAsyncLifetime
     [Fact]
     public async Task A_statement_over_the_limit_is_told_when_there_is_room()
     {
-        for (int i = 0; i <= 512; i++)
+        for (int i = 0; i <= 4096; i++)
         {
             await PrepareAsync($"s{i}", "select 1");
         }
@@ -62,7 +62,7 @@ public sealed class SessionNoteTests : IAsyncLifetime
         session.CloseStatement("s7");
         Note();
 
-        Assert.Contains("s512", told.Keys);
+        Assert.Contains("s4096", told.Keys);
         Assert.True(rest.MayResume);
     }
 

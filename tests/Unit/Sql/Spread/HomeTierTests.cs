@@ -58,7 +58,8 @@ public sealed class HomeTierTests
             await places.SpreadAsync();
         }
 
-        await Poll.UntilAsync(async () => await other.RunAsync("select count(*) from pg_type where typname = 'code'") == "(0)", seconds: 10);
+        await Poll.UntilAsync(
+            async () => await other.RunAsync("select count(*) from pg_type where typname = 'code'") == "(0)", seconds: 10);
         Assert.Equal("(100,5050)", await other.RunAsync("select count(*), sum(n) from t"));
     }
 }
