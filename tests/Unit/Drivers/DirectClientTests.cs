@@ -122,12 +122,17 @@ public sealed class DirectClientTests : IAsyncLifetime
     [Fact]
     public async Task A_named_COPY_is_left_to_the_home_untried()
     {
+        await using ISqlSession session = places.Bench.Session();
+        await session.ParseAsync("s", $"copy ({Write} returning n) to stdout", [], default);
         RentedSession rented = places.Bench.Engine.Direct.Rent(Session.Profile, null)!;
-
-        HomeReason? reason = await rented.Keys.AddAsync(new DirectText($"copy ({Write} returning n) to stdout", []), "s");
-
-        rented.GiveBack();
-        Assert.Equal(HomeReason.Command, reason);
+        try
+        {
+            Assert.Equal(HomeReason.Command, await rented.Keys.AddAsync(session.Handover!.TextOf("s")!.Direct!, "s"));
+        }
+        finally
+        {
+            rented.GiveBack();
+        }
     }
 
     [Fact]

@@ -62,6 +62,7 @@ public sealed class LaterRowsTests : IAsyncLifetime
         DirectoryOutcome outcome = await new DirectoryRestore(files, wish, data, (_, _, _) => { }, default).RunAsync(replaces: false);
         Assert.Contains("WITHOUT 20103 rows of Odd name, second, debt_low, shop.public.item", outcome.Text, StringComparison.Ordinal);
         cluster = await LocalSql.OpenAsync(await new Restoration(new StorageEnvironment(files), Guid.NewGuid, (_, _, _) => { }).OpenAsync(data, default), default);
+        await cluster.Session.QueryAsync("RESET search_path", default);
     }
 
     public async ValueTask DisposeAsync()
@@ -175,8 +176,18 @@ public sealed class LaterRowsTests : IAsyncLifetime
         Assert.Equal("19910", await cluster.Session.ScalarAsync("SELECT count(*) FROM rich", default));
     }
 
-    private Task<IReadOnlyList<BackedTable>> LoadAsync(Action<string>? watch = null, CancellationToken cancel = default) =>
-        new LaterRows(files, Backup, BackupKeys.None, (work, _, _) => watch?.Invoke(work)) { PieceBytes = 4000 }.LoadAsync(cluster.Session, cancel);
+    private async Task<IReadOnlyList<BackedTable>> LoadAsync(Action<string>? watch = null, CancellationToken cancel = default)
+    {
+        try
+        {
+            return await new LaterRows(files, Backup, BackupKeys.None, (work, _, _) => watch?.Invoke(work)) { PieceBytes = 4000 }
+                .LoadAsync(cluster.Session, cancel);
+        }
+        finally
+        {
+            await cluster.Session.QueryAsync("RESET search_path", default);
+        }
+    }
 
     private async Task<uint> SpaceAsync(string table) =>
         uint.Parse((await cluster.Session.ScalarAsync($"SELECT id FROM _pico_table WHERE name = '{table}'", default))!, CultureInfo.InvariantCulture);
