@@ -67,7 +67,7 @@ public sealed class ArchiveIndex
     {
         get
         {
-            ArchivedLog? last = logs.Where(log => log.IsArchived && log.Term == terms.Keys.Last()).MaxBy(log => log.StartLsn);
+            ArchivedLog? last = logs.Where(log => log.IsArchived && log.Term == terms.Keys.Last()).MaxBy(log => (log.StartLsn, !log.EndsOnlyRun));
             if (last is null || damage.Count > 0)
                 return null;
             // a log without rows is the last one of a primary that has stopped in order

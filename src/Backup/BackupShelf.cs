@@ -101,10 +101,18 @@ public static class BackupShelf
     {
         foreach (string directory in Names(files, root).Select(name => Path.Combine(root, name)).ToArray())
         {
-            if (files.FileExists(Path.Combine(directory, DeletionMark)) && !files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
+            try
             {
-                Remove(files, directory);
-                removed(directory);
+                if (files.FileExists(Path.Combine(directory, DeletionMark)) && !files.FileExists(Path.Combine(directory, BackupManifest.FileName))
+                    && !BackupPin.In(files, root).Contains(Path.GetFileName(directory)))
+                {
+                    Remove(files, directory);
+                    removed(directory);
+                }
+            }
+            catch (Exception busy) when (busy is IOException or UnauthorizedAccessException)
+            {
+                // Its own deletion may still be running. It stays in the list of backups, and must not stop this prune.
             }
         }
     }

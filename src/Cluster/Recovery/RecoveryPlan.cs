@@ -139,7 +139,7 @@ public sealed class RecoveryPlan
 
         foreach (RecoveryVoice starting in voices.Where(voice => voice.IsStarting))
         {
-            text.Append(CultureInfo.InvariantCulture, $"\n WARNING: the instance at {starting.Address} is starting.")
+            text.Append(CultureInfo.InvariantCulture, $"\n WARNING: the instance at {starting.Address} is not ready: {starting.Silence}.\n")
                 .Append(" If an earlier recovery has chosen it, wait for it: this plan would found a second cluster.\n");
         }
 

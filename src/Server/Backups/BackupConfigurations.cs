@@ -29,7 +29,9 @@ internal sealed class BackupConfigurations(InstanceContext here, Membership memb
     {
         ILookup<bool, string> members = configured
             .Where(one => one.Text is not null && one.Instance.Replicaset == member.Self.ReplicasetName)
-            .ToLookup(one => one.Text!.Contains("\n  archive_dir:", StringComparison.Ordinal), one => one.Instance.Name);
+            .ToLookup(
+                one => ConfigYaml.Flatten(one.Text!).GetValueOrDefault("instance.archive_dir") is { Length: > 0 },
+                one => one.Instance.Name);
         return members.Count < 2 ? []
             : [$"the log is NOT ARCHIVED while {string.Join(" or ", members[false])} is the primary: set archive_dir on all instances"];
     }

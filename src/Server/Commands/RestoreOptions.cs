@@ -34,7 +34,7 @@ internal static class RestoreOptions
     public static readonly Option<bool> Undo = new("--undo")
     {
         Description = "Undo the last restore: bring back the directory's previous contents, and keep the current ones. "
-            + "A second --undo reverses the first",
+            + "A second --undo reverses the first, or completes an interrupted one",
     };
 
     public static readonly Option<bool> Join = new("--join")

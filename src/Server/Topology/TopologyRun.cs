@@ -18,18 +18,22 @@ internal sealed class TopologyRun(TopologyChange change, PeerReach reach, TextWr
     /// <exception cref="ConfigException">The change was refused, or was not complete within the time limit.</exception>
     public async Task RunAsync(bool waits, CancellationToken cancel)
     {
-        (string? shown, long recordedAt) = (null, long.MaxValue);
+        string? shown = null;
+        (long Index, long Terms)? recorded = null;
         for (var watch = Stopwatch.StartNew(); ; await Task.Delay(LookInterval, cancel))
         {
             RecoverySight sight = await ClusterSession.SeeAsync(calls, cancel);
             ClusterModel model = sight.Model;
             string? statement = change.Statement(model);
-            if (statement is not null && model.Image.Index > recordedAt)
+            long terms = model.Reigns.Values.Sum(reign => reign.Term);
+
+            // A new term withdraws the request for a switchover, so it is made again then.
+            if (statement is not null && model.Image.Index > recorded?.Index && terms == recorded?.Terms)
             {
-                throw new ConfigException("another order or a failover has replaced the request; see `picodata status`");
+                throw new ConfigException("another order has replaced the request; see `picodata status`");
             }
 
-            recordedAt = statement is null ? Math.Min(recordedAt, model.Image.Index) : recordedAt;
+            recorded = statement is null ? (model.Image.Index, terms) : recorded;
             string? pending = statement is null ? change.Pending(model, sight.Voters) : await AskAsync(statement, cancel);
             if (pending is null || (statement is null && !waits))
             {

@@ -190,6 +190,8 @@ public sealed class LogArchiverTests : IAsyncLifetime
             await UntilArchivedAsync();
             return Runs() == 2;
         });
+        DateTimeOffset idle = DateTimeOffset.UtcNow;
+        await Poll.UntilAsync(() => ArchiveIndex.Read(target, [Archive], Cluster).CompleteUntil > idle);
 
         await end.CancelAsync();
         await running;
