@@ -102,6 +102,12 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
     {
         lock (guard)
         {
+            // A restore asks for thousands in a row.
+            if (givenAgain.Count == 0 && given.TryGetValue(kind, out uint last) && last + 1 < limit)
+            {
+                return given[kind] = last + 1;
+            }
+
             HashSet<uint> live = [0, .. ids(newestSince(Applied(lastOfAll)).Catalog)];
             uint id = Math.Max(Math.Max(given.GetValueOrDefault(kind), givenAgain.GetValueOrDefault(kind)), live.Max()) + 1;
             if (id < limit)

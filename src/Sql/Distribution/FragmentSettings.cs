@@ -48,8 +48,5 @@ internal static class FragmentSettings
     /// <summary>The session's instance has accepted the name, so only this machine's tz database can be at fault.</summary>
     private static SessionTimeZone ZoneOf(string name) => SessionTimeZone.TryFind(name, isSetting: true) ?? throw new DbException(
         SqlStates.InvalidParameterValue, $"time zone \"{name}\" is not known to an instance that holds rows of the query",
-        hint: "install the same version of tzdata on all machines of the cluster, and restart the instances")
-    {
-        IsOfRows = false,
-    };
+        hint: "install the same version of tzdata on all machines of the cluster, and restart the instances");
 }

@@ -38,12 +38,15 @@ internal sealed class SessionLogin(SqlEngine engine, SessionWork work, SessionOp
     /// <summary>Why the session must end; null while its user may stay logged in. Any thread may ask.</summary>
     public DbException? Refusal => engine.Sessions.Refusal(userId, options.IsAdminSocket)
         ?? (HasLostDatabase
-            ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped")
+            ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped or renamed")
             : null);
 
-    /// <summary>A replica may apply a DROP together with the CREATE of another database, which gets the same OID.</summary>
-    private bool HasLostDatabase =>
-        engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is not { } now || (engine.IsStandby && now.Name != databaseName);
+    /// <summary>
+    /// A replica may apply a DROP together with the CREATE of another database, which gets the same OID. A rented session may be opened
+    /// before its database has arrived, and its client's own session decides for it.
+    /// </summary>
+    private bool HasLostDatabase => engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is not { } now
+        || (engine.IsStandby && work.Watch is null && now.Name != databaseName);
 
     public void End(DbException reason)
     {

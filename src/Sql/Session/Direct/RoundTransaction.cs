@@ -147,7 +147,7 @@ internal sealed class RoundTransaction(SqlEngine engine, EvaluationContext evalu
     public bool MayAnswerWith(Exception error) => HasRows && !commits && !refusal.IsRefused
         && (error as DbException)?.SqlState switch
         {
-            _ when refusal.IsStreaming => true,
+            _ when refusal.IsStreaming || error is DbException { IsOfRows: true } => true,
             SqlStates.QueryCanceled or SqlStates.LockNotAvailable => true,
             SqlStates.SerializationFailure => storage is { KeepsView: true },
 

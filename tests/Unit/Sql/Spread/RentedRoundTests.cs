@@ -44,6 +44,7 @@ public sealed class RentedRoundTests : IAsyncLifetime
     [InlineData("select 1 / n from t where id = 1", "22012")]
     [InlineData("do $$ begin raise exception 'no'; end $$", "P0001")]
     [InlineData("do $$ begin raise out_of_memory; end $$", "53200")]
+    [InlineData("do $$ begin raise serialization_failure; end $$", "40001")]
     public async Task An_error_of_data_is_answered_while_the_ticket_holds(string sql, string state)
     {
         Assert.Contains($"\0C{state}\0", Encoding.UTF8.GetString((await RunAsync(sql, new OpenTicket())).Answer!));
