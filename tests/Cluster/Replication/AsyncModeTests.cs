@@ -146,4 +146,32 @@ public sealed class AsyncModeTests
         await over.CancelAsync();
         await writing;
     }
+
+    [Fact]
+    public async Task A_primary_that_has_handed_over_takes_no_write_while_its_fence_waits_for_the_disk()
+    {
+        TimeSpan patience = TimeSpan.FromMilliseconds(500);
+        await using TestReplicaset set = await TestReplicaset.StartAsync(
+            1, options: name => TestReplicaset.Default(name) with { IsAsync = true, ReplicationTimeout = patience });
+        TestMember a = set["a"];
+        await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
+        var refusals = new List<Exception?>();
+        a.Disk.Faults = operation =>
+        {
+            if (refusals.Count == 0 && operation.Path.Contains(PromiseFile.FileName, StringComparison.Ordinal))
+            {
+                // The disk stalls until the hand-over would have been given up.
+                Thread.Sleep(patience * 2);
+                refusals.Add(Record.Exception(() => a.Put(1, 1)));
+            }
+
+            return Picodata.Harness.Disk.DiskFault.None;
+        };
+
+        ReplicaPosition handed = await a.Node!.HandOverAsync(CancellationToken.None);
+        ReplicaPosition fenced = await a.Node.FenceAsync(2, CancellationToken.None);
+
+        Assert.IsType<DbException>(Assert.Single(refusals));
+        Assert.Equal(handed, fenced);
+    }
 }

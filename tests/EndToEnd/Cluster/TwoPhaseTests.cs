@@ -98,4 +98,23 @@ public sealed class TwoPhaseTests : IDisposable
         Assert.Equal(After, await at.ScalarAsync(Sum));
         Assert.Equal(0L, await at.ScalarAsync("SELECT count(*) FROM pg_prepared_xacts"));
     }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task It_is_committed_under_a_smaller_limit_of_rows()
+    {
+        string place = directory.Sub("i1");
+        using (InstanceProcess first = await InstanceProcess.StartAsync(place))
+        {
+            await first.ScalarAsync("ALTER SYSTEM SET max_prepared_transactions = 1");
+            await first.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, v text)");
+            await first.ScalarAsync("BEGIN; INSERT INTO t VALUES (1, repeat('x', 2000000)); PREPARE TRANSACTION 'x'");
+            await first.StopAsync();
+        }
+
+        using InstanceProcess second = await InstanceProcess.StartAsync(place, "-c", "instance.memtx.max_tuple_size=1M");
+        await second.ScalarAsync("COMMIT PREPARED 'x'");
+
+        Assert.Equal(true, await second.ScalarAsync("SELECT length(v) = 2000000 FROM t"));
+    }
 }

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -212,5 +213,26 @@ public sealed class AuditTests : IAuditLog
         string[] taken = [.. told];
         told.Clear();
         return taken;
+    }
+
+    [Fact]
+    public async Task A_backup_is_made_in_the_name_of_the_user_who_has_logged_in()
+    {
+        string? initiator = null;
+        await using Golden.SqlBench bench = await Golden.SqlBench.OpenAsync(settle: options => options with
+        {
+            MakeBackup = (wish, _) =>
+            {
+                initiator = wish.User;
+                return new(new BackupAnswer("20270101T000000", "/backup", []));
+            },
+        });
+        await using var client = new SqlClient(bench.Session());
+        await client.RunAsync("create role keepers with backup");
+
+        await client.RunAsync("set role keepers");
+        await client.RunAsync("backup");
+
+        Assert.Equal("admin", initiator);
     }
 }
