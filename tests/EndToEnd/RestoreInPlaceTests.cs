@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary><c>picodata restore</c> on every machine of a cluster, as Picodata has it: the cluster is what it was at the backup, and one command each brings back what was there before.</summary>
+[Trait("turn", "4")]
 public sealed class RestoreInPlaceTests : IDisposable
 {
     private readonly TempDirectory directory = new();

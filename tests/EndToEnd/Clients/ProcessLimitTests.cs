@@ -11,6 +11,7 @@ namespace Picodata.EndToEnd;
 
 /// <summary>Many clients together cannot take the process to its limits on open files and memory.</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "2")]
 public sealed class ProcessLimitTests : IDisposable
 {
     private readonly TempDirectory directory = new();

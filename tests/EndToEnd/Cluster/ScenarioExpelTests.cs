@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Leaving for ever: docs/internals/scenarios.md through real processes.</summary>
+[Trait("turn", "4")]
 public sealed class ScenarioExpelTests : IDisposable
 {
     private const string States = "SELECT name, CAST(current_state AS TEXT) LIKE '%Expelled%' FROM _pico_instance ORDER BY name";

@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Schema changes of a table that does not fit into the home's memory.</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "1")]
 public sealed class SchemaChangeTests : IDisposable
 {
     private const int Rows = 3000, RowsAtATime = 250;

@@ -4,6 +4,7 @@ namespace Picodata.EndToEnd.Cluster;
 
 /// <summary><c>switchover</c>, <c>replication-factor</c>, <c>drain</c> and <c>expel</c> return when the cluster has the result.</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "4")]
 public sealed class TopologyCommandTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Dump;
 
 /// <summary>PostgreSQL's own programs carry a database into the product, and out of it again.</summary>
 [Trait("peer", "postgres")]
+[Trait("turn", "1")]
 public sealed partial class DumpTests : IDisposable
 {
     private static readonly string Folder = Path.Combine(InstanceProcess.Root, "tests", "EndToEnd", "Dump");

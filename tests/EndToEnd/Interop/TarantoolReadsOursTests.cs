@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd.Interop;
 
 /// <summary>Promise P5, one way: stock Tarantool boots from directories that we wrote, and reads the same rows.</summary>
 [Trait("peer", "tarantool")]
+[Trait("turn", "2")]
 public sealed class TarantoolReadsOursTests : IDisposable
 {
     private const string SumsInLua = """

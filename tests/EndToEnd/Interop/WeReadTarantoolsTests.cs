@@ -9,6 +9,7 @@ namespace Picodata.EndToEnd.Interop;
 /// again; over and over.
 /// </summary>
 [Trait("peer", "tarantool")]
+[Trait("turn", "2")]
 public sealed class WeReadTarantoolsTests : IDisposable
 {
     private const string Make = """

@@ -27,6 +27,7 @@ public sealed class AnsibleTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("slice", "never")]
     public async Task The_role_makes_a_cluster_leaves_it_alone_and_upgrades_one_instance_at_a_time()
     {
         string folder = await BuiltPackages.CopyAsync(directory, "picodata-ansible-* *_amd64.deb");

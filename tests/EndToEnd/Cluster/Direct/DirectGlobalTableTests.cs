@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Direct statements read rows and lock parents in their replicaset's copy of a global table (docs/internals/leases.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "5")]
 public sealed class DirectGlobalTableTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Statements that give the distribution key of a partitioned table are direct (docs/operate/sharding.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "5")]
 public sealed class DirectPartitionTests(DirectCluster cluster)
 {
     /// <summary>The partition {p}_b has its columns in another order, and {p}_c has partitions itself.</summary>

@@ -6,6 +6,7 @@ namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>An owner coordinates statements without a key as the home does (docs/internals/direct.md).</summary>
 [Trait("speed", "slow")]
+[Trait("turn", "5")]
 public sealed class KeylessStatementTests(KeylessStatementTests.DrainedHome drained) : IClassFixture<KeylessStatementTests.DrainedHome>
 {
     private ClusterProcesses Cluster => drained.Processes;

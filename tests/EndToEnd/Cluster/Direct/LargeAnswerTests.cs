@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>Requests of up to 64 KiB and held answers of up to 1 MiB need no home (docs/internals/direct.md).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "0")]
 public sealed class LargeAnswerTests(DirectCluster cluster)
 {
     /// <summary>An instance has 32 places for such answers, so each run must give its place back.</summary>

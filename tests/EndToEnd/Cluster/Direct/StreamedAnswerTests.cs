@@ -9,6 +9,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>A query's rows go from its owner to the client while it runs (docs/internals/direct.md#streamed-answers).</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "0")]
 public sealed class StreamedAnswerTests(DirectCluster cluster)
 {
     private long Key => cluster.Keys[0];

@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd.Cluster;
 /// <summary>A call to an owner, or its answer, may exceed a frame. That must not end the branches of other sessions there.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
+[Trait("turn", "0")]
 public sealed class WideRowTests(DirectCluster cluster)
 {
     [Fact]
