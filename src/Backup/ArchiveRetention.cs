@@ -11,7 +11,7 @@ namespace Picodata.Backup;
 ///    A backup with commits that a failover has lost leads to no later moment, so the newest backup before it that does also stays.
 /// Y2 Nothing is removed before that oldest one was verified.
 /// Y3 The newest run of an archive keeps its last log: somebody may be writing it. In a bucket those are two runs, whose parts stay, too.
-/// Y4 Nothing of another cluster is touched, but for the rest of a backup whose deletion was interrupted: neither of one that shares the directories, nor of the one that this one goes on from. And a backup stays as long as another cluster goes on from it that has none of its own.
+/// Y4 Interrupted deletions are completed for all clusters. Nothing else of another cluster is touched, whatever its name: neither of one that shares the directories, nor of the one that this one goes on from. And a backup stays as long as another cluster goes on from it that has none of its own.
 /// </summary>
 public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, CancellationToken cancel)
 {
