@@ -50,15 +50,16 @@ internal static class ArchiveCommands
         CancellationToken cancel)
     {
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
+        var search = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel)
+        {
+            Keys = keys,
+            Whose = new ClusterWish($"{cluster.Uuid:D}"),
+        };
         IEnumerable<string> DamageBefore(long lsn)
         {
             try
             {
-                PointInTime found = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel)
-                {
-                    Keys = keys,
-                    Whose = new ClusterWish($"{cluster.Uuid:D}"),
-                }.Find(RecoveryTarget.AtLsn(lsn) with { IsRough = lsn < stretch.ToLsn });
+                PointInTime found = search.Find(RecoveryTarget.AtLsn(lsn) with { IsRough = lsn < stretch.ToLsn });
                 return found.Remarks.Union(found.LeftOut);
             }
             catch (BackupException refused)

@@ -12,7 +12,8 @@ internal sealed class RemoteHome : IHomeLink
     public RemoteHome(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
     {
         var lease = new HeldLease(reign, peers.FailoverTime);
-        (Lease, leases, sequences) = (lease, new LeaseClient(reign, lease, peers, cluster, log), new SequenceLine(peers, reign.Time));
+        (Lease, leases) = (lease, new LeaseClient(reign, lease, peers, cluster, log));
+        sequences = new SequenceLine(peers, reign.Time, log);
     }
 
     public PlaceLease Lease { get; }

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -17,12 +18,13 @@ internal sealed class SequenceLine : IAsyncDisposable
     private readonly CancellationTokenSource life = new();
     private readonly OwnerPeers peers;
     private readonly TimeProvider time;
+    private readonly ILogger log;
     private readonly Task running;
     private (string Address, Stream Stream, BranchFrames Frames)? open;
 
-    public SequenceLine(OwnerPeers peers, TimeProvider time)
+    public SequenceLine(OwnerPeers peers, TimeProvider time, ILogger log)
     {
-        (this.peers, this.time) = (peers, time);
+        (this.peers, this.time, this.log) = (peers, time, log);
         running = RunAsync();
     }
 
@@ -76,7 +78,13 @@ internal sealed class SequenceLine : IAsyncDisposable
             {
                 // The home runs the statements that get no values.
                 await CloseAsync().ConfigureAwait(false);
-                if (isNew || !PeerException.IsLoss(lost))
+                if (!PeerException.IsLoss(lost))
+                {
+                    log.LogError(lost, "cannot get values of sequences from the home replicaset");
+                    break;
+                }
+
+                if (isNew)
                 {
                     break;
                 }

@@ -28,12 +28,12 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
     {
         if (MostBytes(undo) > limit && Payload.Length > limit)
         {
-            throw TooLarge(limit);
+            throw TooLarge(limit, $"{Payload.Length >> 20} MB");
         }
     }
 
-    public static DbException TooLarge(long limit) => new(
-        SqlStates.ProgramLimitExceeded, $"transaction is too large: its log record would take more than {limit >> 20} MB",
+    public static DbException TooLarge(long limit, string size) => new(
+        SqlStates.ProgramLimitExceeded, $"transaction is too large: its log record would take {size}, the limit is {limit >> 20} MB",
         hint: "commit in smaller transactions");
 
     public void WriteTo(Action<ReadOnlySpan<byte>> write)

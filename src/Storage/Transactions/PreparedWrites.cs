@@ -19,7 +19,7 @@ internal static class PreparedWrites
         foreach (RecoveredRow write in writes)
         {
             left -= write.Tuple.Length + write.Key.Length + StreamedCommit.RowOverhead;
-            yield return left >= 0 ? write : throw StreamedCommit.TooLarge(limit);
+            yield return left >= 0 ? write : throw StreamedCommit.TooLarge(limit, $"about {limit >> 20} MB or more");
         }
     }
 

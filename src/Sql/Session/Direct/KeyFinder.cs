@@ -133,8 +133,8 @@ public sealed class KeyFinder
 
     private async ValueTask<HomeReason?> PlanAndAddAsync(DirectText text, string? name)
     {
-        // The text of a named statement is in standard form already.
-        if (name is null && InStandardForm(text.Sql) is var standard && !ReferenceEquals(standard, text.Sql))
+        // The text of a named statement is in standard form already. The session that runs the round gives the notices.
+        if (name is null && SessionPlans.InStandardForm(text.Sql, core.Evaluation) is var standard && !ReferenceEquals(standard, text.Sql))
         {
             // A parsed text outlasts its round, and the session would take it for one in standard form.
             if (text.ParameterOids is not null)
@@ -181,13 +181,6 @@ public sealed class KeyFinder
         return plans.Find(key) is { HasOldStatistics: false } kept
             ? Add(kept, text.ParameterOids is null ? [] : null)
             : await AddParsedAsync(text, key).ConfigureAwait(false);
-    }
-
-    /// <summary>The same object if nothing changes. The session that runs the round gives the notices.</summary>
-    private string InStandardForm(string sql)
-    {
-        sql = BackslashStrings.AreIn(sql, core.Evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
-        return core.Evaluation.Types.Rules.ArePostgres ? PostgresText.ToStandard(sql) : sql;
     }
 
     private HomeReason? Add(PlannedStatement prepared)

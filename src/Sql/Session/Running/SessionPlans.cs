@@ -79,10 +79,16 @@ internal sealed class SessionPlans(
     public string InStandardForm(string sql)
     {
         work.IsParsing = true;
-        string standard = BackslashStrings.AreIn(sql, evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
-        standard = settings.Types.Rules.ArePostgres ? PostgresText.ToStandard(standard, TellCut) : standard;
+        string standard = InStandardForm(sql, evaluation, TellCut);
         work.IsParsing = false;
         return standard;
+    }
+
+    /// <param name="cut">Is told of each name that is truncated.</param>
+    public static string InStandardForm(string sql, EvaluationContext evaluation, Action<string, string>? cut = null)
+    {
+        string standard = BackslashStrings.AreIn(sql, evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
+        return evaluation.Types.Rules.ArePostgres ? PostgresText.ToStandard(standard, cut) : standard;
     }
 
     /// <summary>Takes the literals out of a text. The next three methods work on the result.</summary>
