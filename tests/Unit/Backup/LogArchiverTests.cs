@@ -22,6 +22,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
 
     private readonly ModelledDisk target = new();
     private readonly WatchedFileSystem watched;
+    private readonly TurnClock clock = new();
     private readonly LogArchiver archiver;
     private volatile ArchiveSeal? seal;
     private volatile bool hasLease = true;
@@ -32,7 +33,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
     {
         target.CreateDirectory(Data);
         watched = new WatchedFileSystem(target);
-        archiver = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance) { Keys = new(() => seal, TimeProvider.System) };
+        archiver = new LogArchiver(watched, Archive, clock, NullLogger.Instance) { Keys = new(() => seal, clock) };
     }
 
     public async ValueTask InitializeAsync()
@@ -162,8 +163,10 @@ public sealed class LogArchiverTests : IAsyncLifetime
         hasLease = false;
         DateTimeOffset lost = DateTimeOffset.UtcNow;
 
-        // That is two of the archiver's turns to note it.
-        await Task.Delay(2200);
+        // The first turn may have begun with the lease. In the next one a note is due.
+        await clock.PassTurnAsync();
+        clock.Skip(TimeSpan.FromSeconds(2));
+        await clock.PassTurnAsync();
         Assert.False(CompleteUntil() > lost);
 
         hasLease = true;
@@ -228,5 +231,28 @@ public sealed class LogArchiverTests : IAsyncLifetime
         public ValueTask<Reign> RemoveFromInSyncAsync(Reign known, string member, string reason, CancellationToken cancel) => throw new InvalidOperationException();
 
         public ValueTask<Reign> AddToInSyncAsync(Reign known, string member, CancellationToken cancel) => throw new InvalidOperationException();
+    }
+
+    /// <summary>An idle archiver asks for the date once, at the start of each turn.</summary>
+    private sealed class TurnClock : TimeProvider
+    {
+        private long turns, skipped;
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            Interlocked.Increment(ref turns);
+            return base.GetUtcNow();
+        }
+
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref skipped);
+
+        public void Skip(TimeSpan time) => Interlocked.Add(ref skipped, (long)(time.TotalSeconds * TimestampFrequency));
+
+        /// <summary>Waits until a turn has begun and ended. One more reading may belong to the last write.</summary>
+        public Task PassTurnAsync()
+        {
+            long before = Interlocked.Read(ref turns);
+            return Poll.UntilAsync(() => Interlocked.Read(ref turns) >= before + 3);
+        }
     }
 }
