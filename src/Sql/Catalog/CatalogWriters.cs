@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
@@ -23,7 +24,7 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
     /// <summary>The highest id of each kind that was given out since the last moment without an open writer.</summary>
     private readonly Dictionary<IdKind, uint> given = [];
 
-    /// <summary>The same for the ids that <see cref="ReserveBelow"/> has found among the lower ones.</summary>
+    /// <summary>The same for the ids that <see cref="ReserveIn"/> has found among the lower ones.</summary>
     private readonly Dictionary<IdKind, uint> givenAgain = [];
 
     /// <summary>No forgotten part has a later commit.</summary>
@@ -96,32 +97,36 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         }
     }
 
-    /// <summary>As <see cref="Reserve"/>, for one id below a limit. At that limit, lower ones are used again.</summary>
+    /// <summary>As <see cref="Reserve"/>, for one id of a range. At the range's end, its lower ids are used again.</summary>
     /// <param name="ids">Lists the ids in use, given the newest committed catalog.</param>
-    public uint ReserveBelow(uint limit, IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids)
+    public uint ReserveIn(IdRange range, Func<CatalogSnapshot, IEnumerable<uint>> ids)
     {
+        (IdKind kind, uint first, uint end) = range;
         lock (guard)
         {
             // A restore asks for thousands in a row.
-            if (givenAgain.Count == 0 && given.TryGetValue(kind, out uint last) && last + 1 < limit)
+            bool hasWrapped = givenAgain.TryGetValue(kind, out uint again);
+            if (given.TryGetValue(kind, out uint last) && !hasWrapped && last + 1 < end)
             {
                 return given[kind] = last + 1;
             }
 
-            HashSet<uint> live = [0, .. ids(newestSince(Applied(lastOfAll)).Catalog)];
-            uint id = Math.Max(Math.Max(given.GetValueOrDefault(kind), givenAgain.GetValueOrDefault(kind)), live.Max()) + 1;
-            if (id < limit)
+            HashSet<uint> live = [first - 1, .. ids(newestSince(Applied(lastOfAll)).Catalog)];
+            uint id = Math.Max(last, live.Max()) + 1;
+            if (id < end && !hasWrapped)
             {
                 return given[kind] = id;
             }
 
-            id = givenAgain.GetValueOrDefault(kind) + 1;
+            id = Math.Max(first, again + 1);
             while (live.Contains(id))
             {
                 id++;
             }
 
-            return givenAgain[kind] = id;
+            return id < end
+                ? givenAgain[kind] = id
+                : throw new DbException(SqlStates.ProgramLimitExceeded, $"no oids are left for a new {kind.ToString().ToLowerInvariant()}");
         }
     }
 
@@ -183,6 +188,3 @@ internal sealed class CatalogWriters(Database database, Func<long, CatalogState>
         }
     }
 }
-
-/// <summary>Objects that are numbered together, across all databases.</summary>
-internal enum IdKind { Space, Sequence, View, Type, Function, Procedure, Trigger, Schema }

@@ -10,7 +10,6 @@ internal sealed class SessionLogin(SqlEngine engine, SessionWork work, SessionOp
     : ISessionLogin
 {
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly string? databaseName = engine.State.Catalog.Namespaces.FindDatabase(databaseOid)?.Name;
 
     /// <summary>
     /// While this is the current user catalog, the session may continue without a check. Null when every call must check.
@@ -37,16 +36,9 @@ internal sealed class SessionLogin(SqlEngine engine, SessionWork work, SessionOp
 
     /// <summary>Why the session must end; null while its user may stay logged in. Any thread may ask.</summary>
     public DbException? Refusal => engine.Sessions.Refusal(userId, options.IsAdminSocket)
-        ?? (HasLostDatabase
-            ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped or renamed")
+        ?? (engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is null
+            ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped")
             : null);
-
-    /// <summary>
-    /// A replica may apply a DROP together with the CREATE of another database, which gets the same OID. A rented session may be opened
-    /// before its database has arrived, and its client's own session decides for it.
-    /// </summary>
-    private bool HasLostDatabase => engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is not { } now
-        || (engine.IsStandby && work.Watch is null && now.Name != databaseName);
 
     public void End(DbException reason)
     {

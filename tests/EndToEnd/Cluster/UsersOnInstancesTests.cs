@@ -32,7 +32,7 @@ public sealed class UsersOnInstancesTests : IDisposable
         await using var tenant = new NpgsqlConnection($"{near.ConnectionString};Password=T0psecret!;Database=first");
         await Poll.UntilAsync(async () => await Record.ExceptionAsync(() => tenant.OpenAsync()) is null, seconds: 30, pauseMs: 100);
         await cluster["i1"].ScalarAsync("drop database first");
-        await cluster["i1"].ScalarAsync("create database second");
+        await cluster["i1"].ScalarAsync("create database first");
         Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => CountAsync(tenant))).SqlState);
 
         await cluster["i1"].ScalarAsync("drop user alice; create user alice with password 'T0psecret!'; grant read on table docs to alice");

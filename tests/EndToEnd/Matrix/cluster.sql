@@ -9,6 +9,8 @@ ALTER USER clerk SET statement_timeout = 60000;
 AUDIT POLICY dml_default BY stranger;
 ALTER SYSTEM SET backup_keep = 9;
 
+CREATE DATABASE gone;
+DROP DATABASE gone;
 CREATE DATABASE shop OWNER keeper;
 ALTER DATABASE shop SET timezone = 'Asia/Tokyo';
 COMMENT ON DATABASE shop IS 'the samples';

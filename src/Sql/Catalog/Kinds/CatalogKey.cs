@@ -77,6 +77,9 @@ internal sealed class CatalogKey
     /// <summary>One row with the last id of a user or role.</summary>
     public static CatalogKey LastUserId { get; } = new("sql:users");
 
+    /// <summary>One row with the highest OID of a dropped database.</summary>
+    public static CatalogKey DroppedDatabase { get; } = new("sql:dropped-database");
+
     /// <summary>Names the locks of deferred unique keys. No row has such a key.</summary>
     public static CatalogKey DeferredKeyLock { get; } = new("sql:key:");
 
@@ -96,7 +99,7 @@ internal sealed class CatalogKey
 
     /// <summary>Counters, names of locks, the seal, and plugins.</summary>
     public static IReadOnlyList<CatalogKey> OfNoKind { get; } =
-        [NamespaceVersion, LastTypeId, LastUserId, DeferredKeyLock, DdlLock, Seal, Plugins, PluginPackage];
+        [NamespaceVersion, LastTypeId, LastUserId, DroppedDatabase, DeferredKeyLock, DdlLock, Seal, Plugins, PluginPackage];
 
     /// <summary>For a single row, this is the whole key.</summary>
     public string Prefix { get; }

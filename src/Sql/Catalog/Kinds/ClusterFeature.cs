@@ -115,6 +115,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature Collations { get; } = new("a collation", Releases.V030);
 
+    public static ClusterFeature DroppedDatabases { get; } = new("keeping the OID of a dropped database", Releases.V030);
+
     public static ClusterFeature LargeObjects { get; } = new("a large object", Releases.V030);
 
     public static ClusterFeature ExportedSnapshots { get; } = new("exporting a snapshot of several replicasets", Releases.V030);

@@ -338,17 +338,10 @@ internal sealed partial class DdlContext
 
     /// <summary>An id that no object of its kind has now.</summary>
     /// <param name="ids">Lists a catalog's ids.</param>
-    public uint NewId(IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids, uint first = 1)
+    public uint NewId(IdRange range, Func<CatalogSnapshot, IEnumerable<uint>> ids)
     {
         LockCatalog();
-        return Locks.Writers.Reserve(kind, 1, newest => ids(Catalog).Concat(ids(newest)).Append(first - 1).Max());
-    }
-
-    /// <summary>The same for a sequence or a view. Temporary ones with overlapping lives would count into the next range of OIDs.</summary>
-    public uint NewRelationId(IdKind kind, Func<CatalogSnapshot, IEnumerable<uint>> ids)
-    {
-        LockCatalog();
-        return Locks.Writers.ReserveBelow(CatalogOids.View(0) - CatalogOids.Sequence(0), kind, newest => ids(Catalog).Concat(ids(newest)));
+        return Locks.Writers.ReserveIn(range, newest => ids(Catalog).Concat(ids(newest)));
     }
 
     /// <summary>Keeps restores, changes of databases and the bucket mover out until this transaction ends.</summary>

@@ -36,7 +36,7 @@ internal static class RoutineDdl
         }
 
         new Binder(context.Catalog, Functions.FunctionTable.BuiltIn, context.Evaluation, types).Bind(statement.Body);
-        uint id = existing?.Id ?? context.NewId(IdKind.Procedure, catalog => catalog.AllRoutines.Select(routine => routine.Id));
+        uint id = existing?.Id ?? NextId(context);
         Put(context, new RoutineDef(CatalogOids.Routine(id), id, name, types, statement.BodyText, existing?.Owner ?? context.User.Id) { Schema = schema });
         context.Audit(CatalogKind.Procedure, "create", "created", name);
     }
@@ -90,4 +90,7 @@ internal static class RoutineDdl
 
     public static void Put(DdlContext context, RoutineDef routine) =>
         context.Writer.Put(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id), RoutineRow.Write(routine with { Name = context.PutName(routine.Oid, routine.Name, routine.Schema) }));
+
+    public static uint NextId(DdlContext context) =>
+        context.NewId(IdRange.Procedures, catalog => catalog.AllRoutines.Select(routine => routine.Id));
 }

@@ -9,8 +9,7 @@ internal static partial class SequenceDdl
 {
     /// <summary>An id that no sequence has.</summary>
     public static uint NextId(DdlContext context) =>
-        context.NewRelationId(
-            IdKind.Sequence, catalog => catalog.AllRelations.OfType<SequenceDef>().Select(sequence => sequence.SequenceId));
+        context.NewId(IdRange.Sequences, catalog => catalog.AllRelations.OfType<SequenceDef>().Select(sequence => sequence.SequenceId));
 
     /// <summary>A sequence keeps its type until it is given another, or bounds that only bigint has room for.</summary>
     private static SqlType TypeOf(SequenceOptions options, SequenceDef? old) => options.Type is not null ? Sql.TypeNames.Resolve(options.Type).Type

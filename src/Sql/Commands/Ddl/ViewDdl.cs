@@ -206,8 +206,8 @@ internal static class ViewDdl
     public static string WithSources(string text, IEnumerable<NamedSource> sources, Func<NamedSource, string, string> write) =>
         WrittenNames.Exchange(text, sources, source => (source.Name.Position, source.Name.Parts.Count), (source, before, last) => write(source, before + last));
 
-    public static uint NextId(DdlContext context) => context.NewRelationId(
-        IdKind.View, catalog => catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)));
+    public static uint NextId(DdlContext context) => context.NewId(
+        IdRange.Views, catalog => catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)));
 
     private static List<ColumnDef> Columns(DdlContext context, CreateViewStatement statement)
     {

@@ -24,7 +24,7 @@ internal sealed class DefinitionDigests
         CatalogKey.Table, CatalogKey.Name, CatalogKey.WidenedColumn, CatalogKey.View, CatalogKey.SequenceColumn, CatalogKey.SequenceOwner,
         CatalogKey.SequenceNotes, CatalogKey.SequenceRestart, CatalogKey.Type, CatalogKey.Function, CatalogKey.Trigger, CatalogKey.Schema,
         CatalogKey.Database, CatalogKey.User, CatalogKey.NamespaceVersion, CatalogKey.LastTypeId, CatalogKey.LastUserId, CatalogKey.Seal,
-        CatalogKey.Plugins, CatalogKey.PluginPackage,
+        CatalogKey.DroppedDatabase, CatalogKey.Plugins, CatalogKey.PluginPackage,
     ];
 
     private readonly Transaction transaction;

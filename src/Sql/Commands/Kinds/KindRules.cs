@@ -51,8 +51,7 @@ internal abstract class KindRules
     public abstract void List(CatalogSnapshot catalog, CatalogListing listing);
 
     /// <summary>An oid that the cluster does not use, as CREATE would choose it.</summary>
-    /// <param name="previous">The last oid that this entry gave in this restore. The catalog does not show that object yet.</param>
-    public abstract uint NextOid(DdlContext context, CatalogObject one, uint? previous);
+    public abstract uint NextOid(DdlContext context, CatalogObject one);
 
     /// <summary>The oid of an existing object of the schema that can stand for the past one; null when there is none.</summary>
     public virtual uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report) =>

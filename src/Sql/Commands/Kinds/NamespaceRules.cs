@@ -18,8 +18,7 @@ internal sealed class DatabaseKindRules : KindRules<DatabaseDef>
         }
     }
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        (previous ?? context.Catalog.Namespaces.Databases.Select(database => database.Oid).Append(CatalogOids.Database(0)).Max()) + 1;
+    public override uint NextOid(DdlContext context, CatalogObject one) => DatabaseDdl.NextOid(context);
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {
@@ -60,7 +59,7 @@ internal sealed class SchemaKindRules : KindRules<SchemaDef>
         }
     }
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) => previous + 1 ?? SchemaDdl.NextOid(context);
+    public override uint NextOid(DdlContext context, CatalogObject one) => SchemaDdl.NextOid(context);
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {

@@ -43,7 +43,7 @@ internal sealed class TableKindRules : RelationKindRules<TableDef>
 {
     public override RestoreStage Stage => RestoreStage.Tables;
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
+    public override uint NextOid(DdlContext context, CatalogObject one) =>
         throw new InvalidOperationException($"{one} gets the oid of its staged space");
 
     public override void Restore(RestoreOutput target, RestoredObject one)
@@ -95,7 +95,7 @@ internal sealed class ViewKindRules : RelationKindRules<ViewDef>
 
     public override bool IsAudited => false;
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) => CatalogOids.View(ViewDdl.NextId(context));
+    public override uint NextOid(DdlContext context, CatalogObject one) => CatalogOids.View(ViewDdl.NextId(context));
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {
@@ -116,8 +116,7 @@ internal sealed class ViewKindRules : RelationKindRules<ViewDef>
 /// <summary>Sequences. A restore brings back their values too.</summary>
 internal sealed class SequenceKindRules : RelationKindRules<SequenceDef>
 {
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        CatalogOids.Sequence(SequenceDdl.NextId(context));
+    public override uint NextOid(DdlContext context, CatalogObject one) => CatalogOids.Sequence(SequenceDdl.NextId(context));
 
     public override void Restore(RestoreOutput target, RestoredObject one)
     {

@@ -20,8 +20,7 @@ internal sealed class FunctionKindRules : KindRules<StoredFunction>
         }
     }
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        previous + 1 ?? CatalogOids.Routine(FunctionDdl.NextId(context));
+    public override uint NextOid(DdlContext context, CatalogObject one) => CatalogOids.Routine(FunctionDdl.NextId(context));
 
     public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report)
     {
@@ -72,8 +71,7 @@ internal sealed class ProcedureKindRules : KindRules<RoutineDef>
         }
     }
 
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
-        (previous ?? context.Catalog.AllRoutines.Select(routine => routine.Oid).Append(CatalogOids.Routine(0)).Max()) + 1;
+    public override uint NextOid(DdlContext context, CatalogObject one) => CatalogOids.Routine(RoutineDdl.NextId(context));
 
     public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report) =>
         present.RoutineIn(schema.Oid, one.OwnName)?.Oid;

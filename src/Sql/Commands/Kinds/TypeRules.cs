@@ -33,7 +33,7 @@ internal sealed class TypeKindRules : KindRules<UserType>
     }
 
     /// <summary>Labels and checks take the ids after that of their type.</summary>
-    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous)
+    public override uint NextOid(DdlContext context, CatalogObject one)
     {
         TypeRow past = DefinitionOf(one).Row;
         return TypeRow.OidOf(TypeDdl.NewIds(context, 1 + past.Labels.Count + past.Checks.Count));

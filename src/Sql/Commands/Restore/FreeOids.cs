@@ -4,15 +4,10 @@ namespace Picodata.Sql.Commands;
 internal sealed class FreeOids(DdlContext context)
 {
     private readonly CatalogSnapshot present = context.Catalog;
-    private readonly Dictionary<KindRules, uint> last = [];
     private readonly HashSet<(uint Schema, string Name)> claimed = [];
 
     /// <summary>For any object but a table, whose space is staged.</summary>
-    public uint Next(CatalogObject one)
-    {
-        KindRules kind = KindRules.Of(one);
-        return last[kind] = kind.NextOid(context, one, last.TryGetValue(kind, out uint given) ? given : null);
-    }
+    public uint Next(CatalogObject one) => KindRules.Of(one).NextOid(context, one);
 
     /// <summary>Takes the name of a relation, an index or a type; false when it is in use.</summary>
     public bool TryClaim(SchemaDef schema, string name) =>

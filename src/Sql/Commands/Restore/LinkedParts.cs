@@ -14,8 +14,6 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
     private readonly Dictionary<uint, TableExtras> extras = [];
     private readonly Dictionary<uint, ColumnDef[]> columns = [];
 
-    private uint nextTrigger = context.Catalog.StoredRoutines.Triggers.Select(other => other.Id + 1).Append(StoredTrigger.FirstId).Max();
-
     /// <param name="lost">Parts of existing objects.</param>
     public void Write(IEnumerable<CatalogObject> lost)
     {
@@ -84,8 +82,13 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
             Change(table, old => old);
         }
 
-        StoredTrigger trigger =
-            past with { Id = nextTrigger++, RelationOid = relation.Oid, FunctionId = function.Id, When = places.Text(past.When) };
+        StoredTrigger trigger = past with
+        {
+            Id = TriggerDdl.NextId(context),
+            RelationOid = relation.Oid,
+            FunctionId = function.Id,
+            When = places.Text(past.When),
+        };
         context.Writer.Insert(SystemSpaces.Schema, trigger.ToRow());
         return null;
     }

@@ -63,9 +63,36 @@ public sealed class TableIdTests
         await using SqlBench bench = await SqlBench.OpenAsync();
         var writers = new CatalogWriters(bench.Database, _ => bench.Engine.State);
 
-        uint[] given = [.. Enumerable.Range(0, 4).Select(_ => writers.ReserveBelow(10, IdKind.Sequence, _ => [1, 3, 8]))];
+        uint[] given = [.. Enumerable.Range(0, 4).Select(_ => writers.ReserveIn(new IdRange(IdKind.Sequence, 1, 10), _ => [1, 3, 8]))];
 
         Assert.Equal([9u, 2u, 4u, 5u], given);
+    }
+
+    [Fact]
+    public async Task Ids_stay_in_their_range_and_none_is_given_twice()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        var writers = new CatalogWriters(bench.Database, _ => bench.Engine.State);
+        uint Next() => writers.ReserveIn(new IdRange(IdKind.Trigger, 5, 10), _ => [6, 9]);
+
+        Assert.Equal([5u, 7u, 8u], [Next(), Next(), Next()]);
+        Assert.Equal(SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Next()).SqlState);
+    }
+
+    [Fact]
+    public async Task A_new_database_does_not_get_the_oid_of_a_dropped_one()
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        await using var client = new SqlClient(bench.Session());
+        var oids = new HashSet<string?>();
+        for (int i = 0; i < 3; i++)
+        {
+            await client.RunAsync("create database tenant");
+            oids.Add(await client.RunAsync("select oid from pg_database where datname = 'tenant'"));
+            await client.RunAsync("drop database tenant");
+        }
+
+        Assert.Equal(3, oids.Count);
     }
 
     [Fact]

@@ -98,7 +98,7 @@ internal static class FunctionDdl
     }
 
     public static uint NextId(DdlContext context) =>
-        context.NewId(IdKind.Function, catalog => catalog.StoredRoutines.Functions.Select(other => other.Id), StoredFunction.FirstId);
+        context.NewId(IdRange.Functions, catalog => catalog.StoredRoutines.Functions.Select(other => other.Id));
 
     private static IReadOnlyList<(string Name, string Value)> WithSetting(DdlContext context, IReadOnlyList<(string Name, string Value)> known, string name, IReadOnlyList<string>? values)
     {

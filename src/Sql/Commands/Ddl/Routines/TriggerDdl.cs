@@ -141,7 +141,7 @@ internal static class TriggerDdl
     }
 
     public static uint NextId(DdlContext context) =>
-        context.NewId(IdKind.Trigger, catalog => catalog.StoredRoutines.Triggers.Select(other => other.Id), StoredTrigger.FirstId);
+        context.NewId(IdRange.Triggers, catalog => catalog.StoredRoutines.Triggers.Select(other => other.Id));
 
     public static string Describe(CatalogSnapshot catalog, StoredTrigger trigger) =>
         $"trigger {trigger.Name} on {(catalog.FindRelation(trigger.RelationOid) is ViewDef ? "view" : "table")} {catalog.Written(catalog.FindRelation(trigger.RelationOid)!)}";

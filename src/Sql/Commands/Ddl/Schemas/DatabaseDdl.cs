@@ -15,7 +15,7 @@ internal static class DatabaseDdl
         context.LockWholeCatalog();
         CheckName(context, statement.Name);
         Namespaces all = context.Catalog.Namespaces;
-        uint oid = all.Databases.Select(database => database.Oid).Append(CatalogOids.Database(0)).Max() + 1;
+        uint oid = NextOid(context);
         uint owner = statement.Options.TryGetValue("owner", out string? named) ? context.NewOwner(named, statement.Position) : context.User.Id;
         var made = new DatabaseDef(oid, statement.Name, owner)
         {
@@ -34,6 +34,16 @@ internal static class DatabaseDdl
         {
             PlacementDdl.PlaceNew(context, made, replicaset);
         }
+    }
+
+    /// <summary>
+    /// A dropped database's OID is not given again. A replica may apply the DROP together with the next CREATE, and its sessions would
+    /// go on in the new database.
+    /// </summary>
+    public static uint NextOid(DdlContext context)
+    {
+        uint dropped = context.Transaction.ReadCounter(CatalogKey.DroppedDatabase.Prefix);
+        return context.NewId(IdRange.Databases, catalog => catalog.Namespaces.Databases.Select(database => database.Oid).Append(dropped));
     }
 
     private static void CheckName(DdlContext context, string name)
@@ -160,6 +170,11 @@ internal static class DatabaseDdl
         context.DeletePrivileges("database", database.Oid);
         DefaultPrivilegeDdl.DeleteIn(context, database.Oid);
         context.PutNamespace(DatabaseDef.Key(database.Oid), default);
+        if (MemberVersions.Know(context.Transaction, ClusterFeature.DroppedDatabases))
+        {
+            SystemWriter.Check(context.Transaction.RaiseCounter(CatalogKey.DroppedDatabase.Prefix, database.Oid));
+        }
+
         context.Audit(CatalogKind.Database, "drop", "dropped", name);
     }
 }

@@ -42,8 +42,7 @@ internal static class SchemaDdl
     }
 
     public static uint NextOid(DdlContext context) => context.NewId(
-        IdKind.Schema, catalog => catalog.Namespaces.Schemas.Where(schema => !schema.IsTemporary).Select(schema => schema.Oid),
-        CatalogOids.Schema(0) + 1);
+        IdRange.Schemas, catalog => catalog.Namespaces.Schemas.Where(schema => !schema.IsTemporary).Select(schema => schema.Oid));
 
     private static void CheckName(DdlContext context, string name)
     {
