@@ -8,6 +8,9 @@ internal interface IStatementRights
     /// <summary>The user whose rights count.</summary>
     UserEntry Actor { get; }
 
+    /// <summary>The user that <c>SESSION_USER</c> names.</summary>
+    UserEntry Authorized { get; }
+
     /// <summary>Checks the actor's current rights.</summary>
     AccessGate Gate { get; }
 

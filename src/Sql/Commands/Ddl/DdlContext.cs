@@ -322,8 +322,9 @@ internal sealed partial class DdlContext
             : throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{owner.Name}\"", position: position);
     }
 
-    /// <summary>A role by its name, or CURRENT_USER; 42704.</summary>
-    public UserEntry Role(string name, int position) => name is "current_user" or "session_user" or "current_role" ? User : Gate.Users.Get(name, position);
+    /// <summary>A role by its name, CURRENT_USER or SESSION_USER; 42704.</summary>
+    public UserEntry Role(string name, int position) => name is "current_user" or "current_role" ? User
+        : Gate.Users.Get(name == "session_user" ? Evaluation.Session?.SessionUser ?? User.Name : name, position);
 
     // ---- ids and locks
 

@@ -216,8 +216,7 @@ internal static class PolicyDdl
 
     private static uint[] RolesOf(DdlContext context, IReadOnlyList<string> names)
     {
-        uint[] roles = names.Contains("public") ? [] : [.. names.Select(name =>
-            name is "current_user" or "current_role" or "session_user" ? context.User.Id : context.Gate.Users.Get(name).Id).Distinct()];
+        uint[] roles = names.Contains("public") ? [] : [.. names.Select(name => context.Role(name, 0).Id).Distinct()];
         if (roles.Any(role => PredefinedRoles.Has(role)))
         {
             MemberVersions.Require(context.Transaction, ClusterFeature.PredefinedRoles);

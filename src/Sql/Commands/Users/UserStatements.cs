@@ -81,7 +81,8 @@ internal static class UserStatements
             CheckDone(any);
         }
 
-        if (statement is GrantStatement { Grantor: { } grantor } && grantor is not ("current_user" or "current_role") && context.Users.Get(grantor).Id != context.ActorId && context.ActorId != UserCatalog.Admin)
+        if (statement is GrantStatement { Grantor: { } grantor } && Grantee(context, grantor).Id != context.ActorId
+            && context.ActorId != UserCatalog.Admin)
         {
             throw new DbException(SqlStates.InsufficientPrivilege, "only admin may grant on behalf of another user", position: statement.Position);
         }
@@ -174,7 +175,7 @@ internal static class UserStatements
 
     private static string Alter(UserStatementContext context, AlterUserStatement alter)
     {
-        UserEntry user = context.Users.Get(alter.Name, alter.Position);
+        UserEntry user = Grantee(context, alter.Name, alter.Position);
         CheckMayAlter(context, alter, user);
         if (PredefinedRoles.Has(user.Id))
         {
@@ -384,7 +385,7 @@ internal static class UserStatements
             throw new DbException(SqlStates.InvalidGrantOperation, $"invalid privilege type {other.ToUpperInvariant()} for type");
         }
 
-        return grant.Grantees.Select(name => context.Users.Get(name).Id).ToArray().Contains(UserCatalog.Public) && grant.IsRevoke
+        return grant.Grantees.Select(name => Grantee(context, name).Id).ToArray().Contains(UserCatalog.Public) && grant.IsRevoke
             ? throw TypesAreOpen(grant)
             : grant.IsRevoke ? "REVOKE" : "GRANT";
     }
@@ -432,8 +433,8 @@ internal static class UserStatements
         : grant.Objects.GroupBy(name => context.FindObject(ObjectKind.Table, name).Class == AccessClass.Sequence ? ObjectKind.Sequence : ObjectKind.Table)
             .Select(names => grant with { Kind = names.Key, Objects = [.. names] });
 
-    private static UserEntry Grantee(UserStatementContext context, string name) =>
-        context.Users.Get(name is "current_user" or "current_role" ? context.Actor : name == "session_user" ? context.SessionUser : name);
+    private static UserEntry Grantee(UserStatementContext context, string name, int position = 0) => context.Users.Get(
+        name is "current_user" or "current_role" ? context.Actor : name == "session_user" ? context.SessionUser : name, position);
 
     /// <summary>
     /// Where schemas exist by name only. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.
@@ -445,7 +446,7 @@ internal static class UserStatements
         if (creates)
         {
             context.Gate.RequireAdmin(AccessCommand.GrantOnAll, "Grant");
-            foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+            foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
                 Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "create", "table", UserCatalog.AllObjects), grantee, null);
                 Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "create", "routine", UserCatalog.AllObjects), grantee, null);

@@ -119,7 +119,8 @@ internal sealed class LargeObjectSession(IRoutineSession session, SessionTransac
     public void Change(LargeObjectStatement statement)
     {
         (UserCatalog users, uint actor) = (transaction.Users, identity.ActorId);
-        uint[] roles = [.. statement.Roles.Select(name => name is "current_user" or "current_role" or "session_user" ? actor
+        uint[] roles = [.. statement.Roles.Select(name => name is "current_user" or "current_role" ? actor
+            : name == "session_user" ? identity.Authorized.Id
             : name != "public" ? users.Get(name, statement.Position).Id
             : statement.Change != LargeObjectChange.Owner ? UserCatalog.Public
             : throw new DbException(SqlStates.UndefinedObject, "role \"public\" does not exist", position: statement.Position))];

@@ -17,6 +17,8 @@ internal sealed class StatementRights(
 
     public UserEntry Actor => identity.Actor;
 
+    public UserEntry Authorized => identity.Authorized;
+
     /// <summary>The user whom the catalog's views and functions answer.</summary>
     public UserEntry Viewer => transaction.Users.Find(identity.ViewerId) ?? Actor;
 

@@ -20,7 +20,8 @@ internal sealed class NamespaceCommands(
     /// </summary>
     public async ValueTask<string> CreateSchemaAsync(CreateSchemaStatement create, Func<Statement, ValueTask<UtilityResult>> run)
     {
-        string owner = create.Owner is null or "current_user" or "current_role" or "session_user" ? rights.Actor.Name : create.Owner;
+        string owner = create.Owner is null or "current_user" or "current_role" ? rights.Actor.Name
+            : create.Owner == "session_user" ? rights.Authorized.Name : create.Owner;
         string name = create.Name ?? owner;
         Statement[] elements = [.. create.Elements.Select(element => (Element: element, Rank: RankOf(element, name)))
             .OrderBy(one => one.Rank).Select(one => one.Element)];
