@@ -119,6 +119,31 @@ public sealed class StandbyTests : IDisposable
         Assert.Equal(3, Page.Headings.Count());
     }
 
+    [Theory]
+    [InlineData("ALTER POLICY p ON accounts USING (false)")]
+    [InlineData("ALTER TABLE accounts OWNER TO reader")]
+    public async Task An_old_snapshot_does_not_read_by_a_policy_that_the_source_has_replaced(string change)
+    {
+        await cluster.BeginAsync(1);
+        await cluster.Home.ScalarAsync("""
+            CREATE ROLE reader; GRANT SELECT ON accounts TO reader;
+            ALTER TABLE accounts ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON accounts USING (true)
+            """);
+        InstanceProcess standby = await CreateAsync();
+        await using NpgsqlConnection old = await standby.OpenAsync();
+        Task<object?> RunAsync(string sql) => new NpgsqlCommand(sql, old).ExecuteScalarAsync();
+        await RunAsync("SET ROLE reader; BEGIN ISOLATION LEVEL REPEATABLE READ");
+        object? total = await RunAsync(Total);
+
+        await cluster.Home.ScalarAsync("CREATE TABLE unrelated (id int PRIMARY KEY)");
+        await UntilSameAsync(standby, "SELECT count(*) FROM unrelated");
+        Assert.Equal(total, await RunAsync(Total));
+
+        await cluster.Home.ScalarAsync($"{change}; CREATE TABLE later (id int PRIMARY KEY)");
+        await UntilSameAsync(standby, "SELECT count(*) FROM later");
+        Assert.Equal("40001", (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(Total))).SqlState);
+    }
+
     private async Task<InstanceProcess> CreateAsync(params string[] arguments)
     {
         await cluster.Home.ScalarAsync("BACKUP");

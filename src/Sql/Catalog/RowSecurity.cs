@@ -20,6 +20,11 @@ public sealed record RowSecurity(bool IsEnabled, bool IsForced, IReadOnlyList<Po
     /// <summary>Nothing has to be kept.</summary>
     internal bool IsNone => !IsEnabled && !IsForced && Policies.Count == 0;
 
+    internal bool IsSameAs(RowSecurity other) =>
+        (IsEnabled, IsForced, Policies.Count) == (other.IsEnabled, other.IsForced, other.Policies.Count)
+        && Policies.Zip(other.Policies).All(pair =>
+            pair.First.Roles.SequenceEqual(pair.Second.Roles) && pair.First with { Roles = pair.Second.Roles } == pair.Second);
+
     internal void Write(MsgPackWriter row)
     {
         row.WriteArrayHead(3);

@@ -19,6 +19,11 @@ internal static class OutdatedRules
         }
 
         IReadOnlyList<RelationAccess> accesses = plan.Bound.AllAccesses;
+        if (instance.IsStandby || instance.FollowsArchive)
+        {
+            RefuseReplayedPolicies(plan, newest);
+        }
+
         bool isRuled = plan.Guarded is not null || accesses.Any(access => access.Writes || access.Locks);
         RefuseChanged(
             instance.CatalogWriters, plan.Catalog,
@@ -58,9 +63,31 @@ internal static class OutdatedRules
     {
         if (oids.Any(oid => writers.LastChangeOf(oid) > state.Lsn))
         {
-            throw new DbException(
-                SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of a definition",
-                "The transaction uses the definitions of its snapshot.", "run the transaction again");
+            throw Changed();
+        }
+    }
+
+    private static DbException Changed() => new(
+        SqlStates.SerializationFailure, "could not serialize access due to a concurrent change of a definition",
+        "The transaction uses the definitions of its snapshot.", "run the transaction again");
+
+    /// <summary>The <see cref="CatalogWriters"/> know nothing of commits that are replayed, so the definitions are compared.</summary>
+    private static void RefuseReplayedPolicies(CachedPlan plan, CatalogState newest)
+    {
+        CatalogSnapshot old = plan.Catalog.Catalog, now = newest.Catalog;
+        bool HasChanged(Relation relation) => relation switch
+        {
+            TableDef table => HasPolicies(table, newest) && !(now.FindRelation(table.Oid) is TableDef same
+                && same.Owner == table.Owner && same.RowSecurity.IsSameAs(table.RowSecurity)),
+            ViewDef view => plan.Guarded is not null && !(now.FindRelation(view.Oid) is ViewDef same
+                && (same.Text, same.Owner, same.Options.IsInvoker) == (view.Text, view.Owner, view.Options.IsInvoker)),
+            _ => false,
+        };
+
+        if (plan.Bound.AllAccesses.Any(access => HasChanged(access.Relation))
+            || (plan.Guarded is not null && !now.StoredRoutines.HasFunctionsOf(old.StoredRoutines)))
+        {
+            throw Changed();
         }
     }
 

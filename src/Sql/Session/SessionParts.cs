@@ -26,7 +26,7 @@ internal sealed class SessionParts
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits, core.Direct);
         Plans = new SessionPlans(
             core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread, core.Notices);
-        var triggers = new TriggerQueue(core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
+        var triggers = new TriggerQueue(core.Engine, core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
         var advisory = new AdvisoryJournal(core.Engine.AdvisoryLocks, core.Login.ProcessId, core.Share);

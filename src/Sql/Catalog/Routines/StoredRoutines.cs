@@ -43,6 +43,10 @@ internal sealed class StoredRoutines
             ? former
             : new StoredRoutines(rows, [.. rows.Values.Select(one => one.Routine)]);
 
+    /// <summary>True when no function of an earlier moment has been changed or dropped.</summary>
+    public bool HasFunctionsOf(StoredRoutines earlier) => ReferenceEquals(this, earlier)
+        || earlier.rows.All(row => row.Value.Routine is StoredTrigger || Unchanged(row.Key, row.Value.Tuple) is not null);
+
     /// <summary>What was loaded from the same row; null when the row is new or has changed.</summary>
     public (byte[] Tuple, object Routine)? Unchanged(string key, ReadOnlySpan<byte> tuple) =>
         rows.TryGetValue(key, out (byte[] Tuple, object Routine) known) && tuple.SequenceEqual(known.Tuple) ? known : null;

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
@@ -9,7 +10,7 @@ namespace Picodata.Sql;
 
 /// <summary>Fires the triggers that run outside of a plan, and keeps deferred constraint triggers until they are due.</summary>
 internal sealed class TriggerQueue(
-    SessionTransaction transaction, OwnerRights ownerRights, MemoryShare share, StatementFrame frame,
+    IInstance instance, SessionTransaction transaction, OwnerRights ownerRights, MemoryShare share, StatementFrame frame,
     StatementThreads threads, DeferredKeys deferred)
 {
     /// <summary>
@@ -70,13 +71,12 @@ internal sealed class TriggerQueue(
             if (firedAt is null && (isCommit || !IsDeferred(cause.Call.Trigger)))
             {
                 deferredTriggers[i] = (cause, stamp, transaction.Stamp);
-                if (transaction.Catalog.Catalog.StoredRoutines.TriggersOf(cause.Call.Trigger.RelationOid)
-                    .Any(trigger => trigger.Id == cause.Call.Trigger.Id))
+                if (CurrentCall(cause.Call) is { } call)
                 {
                     using OwnerRights.Scope rights = cause.Owner is { } owner
                         ? ownerRights.Assume(owner, transaction.Catalog, isMaintenance: false)
                         : default;
-                    routines.Fire(cause);
+                    routines.Fire(cause with { Call = call });
                 }
             }
         }
@@ -122,6 +122,21 @@ internal sealed class TriggerQueue(
         }
 
         return named.Length > 0;
+    }
+
+    /// <summary>The call with the function as it is now. Null when the trigger has been dropped.</summary>
+    private TriggerCall? CurrentCall(TriggerCall queued)
+    {
+        StoredFunction? function = transaction.Catalog.Catalog.StoredRoutines.TriggersOf(queued.Trigger.RelationOid)
+            .FirstOrDefault(trigger => trigger.Id == queued.Trigger.Id)?.Function;
+        if (function is not null && transaction.Storage is { KeepsView: true })
+        {
+            OutdatedRules.RefuseChanged(instance.CatalogWriters, transaction.Catalog, [function.Oid]);
+        }
+
+        return function is null ? null
+            : ReferenceEquals(function, queued.Trigger.Function) ? queued
+            : new TriggerCall(queued.Trigger with { Function = function }, queued.Table);
     }
 
     private bool IsDeferred(StoredTrigger trigger) => trigger.Deferral is { } deferral && deferred.IsDeferred(trigger.Oid, deferral);

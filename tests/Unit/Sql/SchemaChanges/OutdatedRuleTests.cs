@@ -96,6 +96,31 @@ public sealed class OutdatedRuleTests
         Assert.Equal("", await old.RunAsync($"{statement}; commit"));
     }
 
+    [Theory]
+    [InlineData("read committed", true, "", "P0001")]
+    [InlineData("read committed", false, "", "P0001")]
+    [InlineData("repeatable read", true, "", "P0001")]
+    [InlineData("repeatable read", false, "", "P0001")]
+    [InlineData("repeatable read", false, "; create table later (id int primary key)", "40001")]
+    public async Task A_deferred_trigger_does_not_run_a_replaced_function(string level, bool isOwnChange, string more, string state)
+    {
+        const string Replace = """
+            create or replace function late() returns trigger language plpgsql as 'begin raise exception ''new''; end'
+            """;
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await server.RunAsync("""
+            create table t (id int primary key);
+            create function late() returns trigger language plpgsql as 'begin return null; end';
+            create constraint trigger late after insert on t initially deferred for each row execute function late()
+            """);
+        await client.RunAsync($"begin isolation level {level}; insert into t values (1)");
+
+        await (isOwnChange ? client.RunAsync(Replace) : server.RunAsync(Replace + more));
+
+        Assert.Null(await client.TryAsync("commit", state));
+    }
+
     [Fact]
     public async Task The_temporary_objects_of_others_do_not_count()
     {
