@@ -463,7 +463,8 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     }
 
     /// <summary>For a read whose result the home commits. An asynchronous failover here must not bring a deleted row back.</summary>
-    private ValueTask WaitReplicatedAsync() => ReadWait.Retriable(database.WaitReplicatedAsync(transaction.ReadLsn, statement));
+    private ValueTask WaitReplicatedAsync() =>
+        ReadWait.Retriable(database.WaitReplicatedAsync(Math.Max(transaction.ReadLsn, database.AppliedLsn), statement));
 
     private void EndScans()
     {

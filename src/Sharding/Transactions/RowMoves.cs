@@ -238,6 +238,9 @@ internal sealed class RowMoves(Coordinator coordinator, Transaction home, Transa
         }
 
         await (places.KeepsViews ? RequireNoneLeftAsync(table, source) : Task.CompletedTask).ConfigureAwait(false);
+
+        // An empty source is not prepared. Its failover must not bring back rows that no map leads to.
+        await RowPages.ConfirmAsync(source, table.SpaceId).ConfigureAwait(false);
     }
 
     /// <summary>

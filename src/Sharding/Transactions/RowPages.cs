@@ -52,4 +52,8 @@ internal static class RowPages
         }
         while (given.Scan != 0);
     }
+
+    /// <summary>Waits until a place's replicas have its commits so far. A place does that whenever it has no row to take.</summary>
+    public static Task<BranchRows> ConfirmAsync(Place place, uint spaceId) =>
+        AskAsync(place, branch => branch.TakeAsync(spaceId, default));
 }

@@ -101,6 +101,8 @@ internal sealed class ShardedTransaction : IShardedTransaction
     public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
         reads.FindMissing(table, indexId, keys);
 
+    public void ConfirmViews(IReadOnlyList<SpreadTable> tables) => reads.ConfirmViews(tables);
+
     public void TryDefinition(SpreadTable table) => reads.TryDefinition(table);
 
     public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) => reads.DraftIndex(table, indexRow);

@@ -100,6 +100,9 @@ internal sealed class SpreadReads(
                 ? views.PlaceOf(owner, needsView: true)
                 : null));
 
+    public void ConfirmViews(IReadOnlyList<SpreadTable> tables) => Statement.Wait(Task.WhenAll(
+        Others(OwnersOf(tables)).Select(owner => RowPages.ConfirmAsync(views.PlaceOf(owner, needsView: true), tables[0].SpaceId))));
+
     public void TryDefinition(SpreadTable table)
     {
         byte[] description = DefinitionTrial.Describe(local, table.SpaceId);

@@ -232,6 +232,9 @@ public interface IShardedTransaction : IDisposable
     /// <summary>Returns the position of the first key of a unique index that has no row in the statement's views, or -1.</summary>
     int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);
 
+    /// <summary>Waits until no failover of another replicaset can take back a commit that the statement's views show.</summary>
+    void ConfirmViews(IReadOnlyList<SpreadTable> tables);
+
     /// <summary>
     /// Has the other replicasets check their rows against the table's format and unique keys as this transaction has changed them.
     /// 23502 or 23505 when a row does not fit. The caller holds a lock that keeps writers out.

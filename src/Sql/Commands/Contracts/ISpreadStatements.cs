@@ -29,6 +29,7 @@ internal interface ISpreadStatements : ISpreadTables
 
     /// <summary>
     /// Opens new views of whole tables at all their places. Blocks. Without <see cref="ExpectOwners"/>, it has the statement run again.
+    /// A definition may rely on these views, because no failover takes back what they show.
     /// </summary>
     SpreadRows OpenViews(SpreadTable[] tables);
 

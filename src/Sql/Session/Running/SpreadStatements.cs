@@ -193,6 +193,7 @@ internal sealed class SpreadStatements(
         IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
         ShardAccess[] accesses = Array.ConvertAll(tables, table => new ShardAccess(table, default, NeedsView: true));
         elsewhere.BeginStatementAsync(accesses, readsHome: true, work.Token).AsTask().GetAwaiter().GetResult();
+        elsewhere.ConfirmViews(tables);
         return new SpreadRows(elsewhere, tables);
     }
 

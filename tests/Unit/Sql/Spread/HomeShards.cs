@@ -255,6 +255,8 @@ internal sealed class HomeShards(Database database) : IShards
         public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
             keys.ToList().FindIndex(key => !TryGet(table, indexId, key.Span, out _));
 
+        public void ConfirmViews(IReadOnlyList<SpreadTable> tables) => Use(tables[0], true);
+
         public void TryDefinition(SpreadTable table) => Use(table, true);
 
         public void DraftIndex(SpreadTable table, ReadOnlyMemory<byte> indexRow) => Use(table, true);

@@ -77,6 +77,31 @@ public sealed class WideCommitTests
         await index;
     }
 
+    /// <summary>A failover of that owner could otherwise bring back rows that violate a rule, or that no map leads to.</summary>
+    [Theory]
+    [InlineData("alter table t add check (a > 0)")]
+    [InlineData("alter table t add foreign key (k) references g")]
+    [InlineData("alter table t alter v type varchar(10)")]
+    [InlineData("alter table t add unique (a)")]
+    public async Task A_check_of_a_table_waits_until_the_replicas_of_an_owner_have_its_deletes(string change)
+    {
+        await using SpreadTwins twins = await SpreadTwins.OpenAsync();
+        await twins.Spread.RunAsync("delete from t");
+        TaskCompletionSource asked = new(), replicated = new();
+        twins.Places.Owners["owner1"].SetReplicaWait(_ =>
+        {
+            asked.TrySetResult();
+            return replicated.Task;
+        });
+
+        Task<string> altering = Task.Run(() => twins.Spread.RunAsync(change));
+
+        Assert.Same(asked.Task, await Task.WhenAny(asked.Task, altering));
+        Assert.False(altering.IsCompleted);
+        replicated.SetResult();
+        await altering;
+    }
+
     /// <summary>The home would otherwise give the values again after a failover, while the owner keeps the rows that have them.</summary>
     [Fact]
     public async Task An_owner_commits_alone_only_when_the_replicas_of_the_home_have_the_drawn_values()
