@@ -108,6 +108,12 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     public async Task EndAsync()
     {
         await WaitShippedAsync(LastShipment);
+        foreach (LogArchiver late in Owing())
+        {
+            here.Log.LogWarning(
+                "the archive {Root} lacks the last commits; if this replicaset does not start again, run BACKUP", late.Root);
+        }
+
         await archiveEnds.CancelAsync();
         await archiving;
         archiveEnds.Dispose();
@@ -115,14 +121,15 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     private async Task WaitShippedAsync(TimeSpan limit)
     {
-        for (long begun = here.Time.GetTimestamp(); OwesArchive() && here.Time.GetElapsedTime(begun) < limit;)
+        for (long begun = here.Time.GetTimestamp(); Owing().Any() && here.Time.GetElapsedTime(begun) < limit;)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), here.Time);
         }
     }
 
     /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
-    private bool OwesArchive() => Archived is { Node: var node } && archivers.Any(target => (target.ArchivedLsn ?? -1) < node.CommitLsn);
+    private IEnumerable<LogArchiver> Owing() =>
+        Archived is { Node: var node } ? archivers.Where(target => (target.ArchivedLsn ?? -1) < node.CommitLsn) : [];
 
     private async Task ArchiveAsync(LogArchiver target, CancellationToken cancel)
     {

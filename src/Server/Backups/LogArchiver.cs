@@ -244,7 +244,9 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         long oldest = database.OldestLogLsn() ?? database.SyncedLogLsn;
         if (oldest <= place)
         {
-            throw new IOException($"the log after LSN {place} cannot be read right now");
+            throw new IOException(
+                $"the log after LSN {place} cannot be read right now; if it is damaged, make a replica the primary, "
+                + "or run `picodata scrub` and then BACKUP");
         }
 
         TellGap(place, oldest);

@@ -34,6 +34,9 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
     /// <summary>Gives those of some replicasets without rows that a prepared part elsewhere may still have to ask.</summary>
     public required Func<string[], CancellationToken, Task<string[]>> FindDeciders { get; init; }
 
+    /// <summary>Gives those whose archives still lack commits that a point in time needs.</summary>
+    public required Func<string[], CancellationToken, Task<string[]>> FindUnarchived { get; init; }
+
     /// <inheritdoc/>
     public bool HasOtherHolders => ClusterModel.From(catalog.Image).OtherHolders.Any();
 
@@ -92,13 +95,17 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
         ClusterModel model = ClusterModel.From(catalog.Image);
         Holdings holdings = await look(cancel);
 
-        // A replicaset without rows can be expelled, and nobody could ask it for its decisions then.
+        // A replicaset without rows can be expelled, and nobody could ask it for its decisions or its log then.
         string[] empty = [.. BucketAssignment.Emptied(model, ranges, holdings)];
         string[] deciders = empty.Length == 0 ? [] : await FindDeciders(empty, cancel);
-        string[] needed = [.. model.OtherHolders.Except(empty), .. deciders];
-        string? obstacle = deciders.Length == 0 ? null
-            : $"{string.Join(", ", deciders)} cannot be released yet: another replicaset does not answer, "
-                + "or waits for its decision (see _pico_in_doubt)";
+        string[] unarchived = empty.Length == 0 ? [] : await FindUnarchived(empty, cancel);
+        string[] needed = [.. model.OtherHolders.Except(empty), .. deciders.Union(unarchived)];
+        string? obstacle = deciders.Length > 0
+            ? $"{string.Join(", ", deciders)} cannot be released yet: another replicaset does not answer, "
+                + "or waits for its decision (see _pico_in_doubt)"
+            : unarchived.Length > 0
+            ? $"{string.Join(", ", unarchived)} cannot be released yet: its archive is lagging; see the log of its primary"
+            : null;
         Holdings Keeping(Holdings found) => found with { Replicasets = [.. found.Replicasets, .. needed] };
         if (BucketAssignment.Note(model, ranges, Keeping(holdings)).IsEmpty)
         {

@@ -69,6 +69,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         return await call(either.Token);
     });
 
+    public Marker Marks => coordinator.Marks;
+
     /// <summary>Where rows may be, as is acknowledged.</summary>
     public async ValueTask<Holdings> LookAsync(CancellationToken cancel)
     {

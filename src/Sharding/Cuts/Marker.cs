@@ -104,6 +104,27 @@ public sealed class Marker
         }
     }
 
+    /// <summary>Gives those of some replicasets whose archives do not reach their last marks yet. An absent one is left out.</summary>
+    public async Task<string[]> FindUnarchivedAsync(string[] replicasets, CancellationToken cancel)
+    {
+        await turn.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            OwnerWatch[] asked = [.. replicasets.Select(WatchOf).Where(watch => watch.MarkedLsn is not null)];
+            await Task.WhenAll(asked.Select(watch => watch.AskAsync())).ConfigureAwait(false);
+            foreach (OwnerWatch done in asked.Where(watch => watch.IsAbsent || !(watch.Progress?.ArchivedLsn < watch.MarkedLsn)))
+            {
+                done.MarkedLsn = null; // another replicaset may get its name
+            }
+
+            return [.. asked.Where(watch => watch.MarkedLsn is not null).Select(watch => watch.Name)];
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
     /// <summary>Completes when no mark uses the database any more. The coordinator's life has ended before.</summary>
     internal async Task StopAsync()
     {
@@ -172,6 +193,7 @@ public sealed class Marker
             foreach (OwnerWatch watch in watches.Values)
             {
                 watch.Marked = cut.Activities.TryGetValue(watch.Name, out long activity) ? activity : null;
+                watch.MarkedLsn = mark.Parts.FirstOrDefault(part => part.Replicaset == watch.Name)?.Place.Lsn ?? watch.MarkedLsn;
             }
 
             backlog.Add(mark, lsn);

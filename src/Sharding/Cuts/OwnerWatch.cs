@@ -21,6 +21,9 @@ internal sealed class OwnerWatch(Owner owner, TimeProvider time, TimeSpan patien
     /// <summary>Its activity at the last mark; null if that mark does not include it.</summary>
     public long? Marked { get; set; }
 
+    /// <summary>Its position in the last mark of this reign that includes it.</summary>
+    public long? MarkedLsn { get; set; }
+
     /// <summary>Does not wait for an absent replicaset: its answer is picked up by a later call.</summary>
     public async Task AskAsync()
     {

@@ -30,7 +30,11 @@ internal sealed class BankBackups(SpreadBank bank)
         Maker = (image, order, send, cancel) =>
             new PartWriter(place == "east" ? Disk : Surroundings.NewDisk(), database, image, order, send).Write(Draw, cancel),
         Threads = Surroundings.Threads,
+        ArchivedLsn = () => Reported?.GetValueOrDefault(place),
     };
+
+    /// <summary>How far the places say that their archives reach. Null where they archive nothing.</summary>
+    public IReadOnlyDictionary<string, long>? Reported { get; set; }
 
     /// <param name="whenCut">Called when the images are open.</param>
     public async Task<BackupManifest> BackUpAsync(CutOrder wish, bool isIncremental, Action whenCut, CancellationToken cancel)

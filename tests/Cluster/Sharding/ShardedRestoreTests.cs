@@ -218,6 +218,29 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_drained_replicaset_is_needed_until_its_archive_reaches_its_last_mark()
+    {
+        Task<string[]> UnarchivedAsync() => bank.Coordinator.Marks.FindUnarchivedAsync(["west"], Never);
+        await SetAsync(KeyAt("west"), 1);
+        await MarkAsync();
+        long marked = bank.Places["west"].Database.LogLsn;
+        foreach (SpreadTable table in SpreadBank.Tables)
+        {
+            await bank.MoveAsync(table, "home", bucket => bucket % 3 == 1);
+        }
+
+        await MarkAsync();
+        Backups.Reported = new Dictionary<string, long> { ["west"] = marked - 1 };
+        Assert.Equal(["west"], await UnarchivedAsync());
+        Backups.Reported = new Dictionary<string, long> { ["west"] = marked };
+        Assert.Empty(await UnarchivedAsync());
+
+        // A new replicaset of that name begins with a shorter log.
+        Backups.Reported = new Dictionary<string, long> { ["west"] = 1 };
+        Assert.Empty(await UnarchivedAsync());
+    }
+
+    [Fact]
     public async Task An_encrypted_incremental_backup_holds_logs_and_leads_to_the_marks_in_them()
     {
         using var reader = ReaderKeys.Get();

@@ -12,7 +12,7 @@ public sealed class BucketPlanTests
     private readonly ClusterBuilder cluster = new(replicationFactor: 1);
     private readonly LateCatalog catalog;
     private readonly BucketPlan plan;
-    private string[] deciders = [];
+    private string[] deciders = [], unarchived = [];
     private IDisposable? hold = Stream.Null;
 
     public BucketPlanTests()
@@ -24,6 +24,7 @@ public sealed class BucketPlanTests
         plan = new BucketPlan(catalog, new Chance(new Random(2)), new Pulse(), _ => new(new Holdings([], [])), _ => new(hold))
         {
             FindDeciders = (empty, _) => Task.FromResult<string[]>([.. empty.Intersect(deciders)]),
+            FindUnarchived = (empty, _) => Task.FromResult<string[]>([.. empty.Intersect(unarchived)]),
         };
     }
 
@@ -36,6 +37,19 @@ public sealed class BucketPlanTests
         Assert.True(cluster.Model.HoldsRows("default_2"));
 
         deciders = [];
+        Assert.Null(await NoteAsync());
+        Assert.False(cluster.Model.HoldsRows("default_2"));
+    }
+
+    [Fact]
+    public async Task A_replicaset_counts_as_a_holder_while_its_archive_lags()
+    {
+        await plan.ClaimAtAsync("default_2", CancellationToken.None);
+        unarchived = ["default_2"];
+        Assert.Contains("its archive is lagging", await NoteAsync(), StringComparison.Ordinal);
+        Assert.True(cluster.Model.HoldsRows("default_2"));
+
+        unarchived = [];
         Assert.Null(await NoteAsync());
         Assert.False(cluster.Model.HoldsRows("default_2"));
     }
