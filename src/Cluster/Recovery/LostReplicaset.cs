@@ -17,6 +17,9 @@ public static class LostReplicaset
     public static bool IsLost(ClusterModel model, string name) =>
         IsExpelled(model, name) && model.Property(ClusterModel.RowsKey(name)) is not null;
 
+    public static IEnumerable<(string Name, Guid Uuid)> All(ClusterModel model) =>
+        model.Replicasets.Values.Where(row => IsLost(model, row.Name)).Select(row => (row.Name, row.Uuid));
+
     public static bool IsExpelled(ClusterModel model, string name) =>
         model.Replicasets.GetValueOrDefault(name)?.State == ReplicasetState.Expelled;
 

@@ -60,6 +60,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.HoldTablesAsync(cancel))
         {
             FindDeciders = new WaitingParts(here, member).FindDecidersAsync,
+            FindUnarchived = (empty, cancel) => coordination!.Marks.FindUnarchivedAsync(empty, cancel),
         };
         var environment = new CoordinatorEnvironment
         {
@@ -81,7 +82,8 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Placements = plan,
         };
         var coordinator = new Coordinator(database, home, owners, environment);
-        var settlement = new Settlement(coordinator, new WaitingParts(here, member).Calls, () => member.Model.OtherHolders);
+        var settlement = new Settlement(
+            coordinator, new WaitingParts(here, member).Calls, () => member.Model.OtherHolders, () => LostReplicaset.All(member.Model));
         var rows = new HomeRows(coordinator, options.Cluster, PeersOf(path), words)
         {
             Fragments = () => sql.Fragments,

@@ -10,9 +10,12 @@ namespace Picodata.Sharding;
 /// E1 Outcomes are decided only when every surviving replicaset has answered, and knows that the lost one is expelled.
 /// E2 They are acknowledged in the home's log before any part is ended.
 /// E3 A bucket gets its rows and its new owner in one transaction. Until then its map names the lost replicaset, so it is never empty.
+/// E4 No replicaset is filled before the archived decisions of all lost ones are recorded.
 /// </summary>
 /// <param name="survivors">Gives the replicasets that may have rows, except the home and expelled ones.</param>
-public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<IEnumerable<string>> survivors)
+/// <param name="allLost">Gives the expelled replicasets that still count as holding rows.</param>
+public sealed class Settlement(
+    Coordinator coordinator, DoubtCalls calls, Func<IEnumerable<string>> survivors, Func<IEnumerable<(string Name, Guid Uuid)>> allLost)
 {
     private readonly SemaphoreSlim deciding = new(1);
 
@@ -63,6 +66,13 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
             Dictionary<Guid, bool> logged = SettlementRecord.ReadAll(coordinator.Database);
             Dictionary<Guid, bool> archived = order.Archived.ToDictionary(id => id, _ => true);
             await SettlementRecord.WriteAsync(coordinator.Database, uuid, order.Replicaset, archived).ConfigureAwait(false);
+            if (allLost().FirstOrDefault(other => !SettlementRecord.Has(coordinator.Database, other.Uuid)).Name is { } unread)
+            {
+                throw new DbException(
+                    SqlStates.ObjectNotInPrerequisiteState,
+                    $"replicaset {unread} is lost too, and its archive may have decisions for {order.Replicaset}",
+                    hint: $"settle {unread}, then run this command again");
+            }
 
             // an instance that is only cut off may still have branches, and a lease
             Owner lost = coordinator.Owner(order.Replicaset);

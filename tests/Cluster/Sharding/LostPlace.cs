@@ -10,13 +10,13 @@ namespace Picodata.ClusterUnit.Sharding;
 /// </summary>
 internal sealed class LostPlace(SpreadBank bank, string name, Database archive) : IAsyncDisposable
 {
-    private static readonly Guid Uuid = new("10570000-0000-4000-8000-000000000001");
-
     /// <summary>The decisions that it had made, and not forgotten.</summary>
     public IReadOnlyList<Guid> Decided { get; } = [.. Decisions.StoredIn(archive).Select(decision => decision.Id)];
 
     /// <summary>Of the home's present reign.</summary>
-    private Settlement Settlement => new(bank.Coordinator, bank.Calls.FromHome(), () => bank.Places.Keys);
+    private Settlement Settlement => new(
+        bank.Coordinator, bank.Calls.FromHome(), () => bank.Places.Keys,
+        () => bank.Calls.Fates.Where(one => one.Value == ReplicasetFate.Lost).Select(one => (one.Key, UuidOf(one.Key))));
 
     public static async Task<LostPlace> LoseAsync(SpreadBank bank, string name) =>
         new(bank, name, await ((SinglePlace)bank.Places[name]).Owner.LoseForGoodAsync());
@@ -33,7 +33,7 @@ internal sealed class LostPlace(SpreadBank bank, string name, Database archive) 
         (await Settlement.PlanAsync(new SettlementOrder(name, [], []), CancellationToken.None)).Outcomes;
 
     public Task<IReadOnlyList<SettledTransaction>> EndTransactionsAsync(IReadOnlyList<Guid> archived, params Guid[] rollbacks) =>
-        Settlement.EndTransactionsAsync(new SettlementOrder(name, archived, rollbacks), Uuid, CancellationToken.None);
+        Settlement.EndTransactionsAsync(new SettlementOrder(name, archived, rollbacks), UuidOf(name), CancellationToken.None);
 
     /// <summary>Deals its buckets out to the other places, and ends the settlement.</summary>
     public async Task FillAsync(bool givesUp = false)
@@ -58,6 +58,8 @@ internal sealed class LostPlace(SpreadBank bank, string name, Database archive) 
     }
 
     public ValueTask DisposeAsync() => archive.DisposeAsync();
+
+    private static Guid UuidOf(string place) => new($"10570000-0000-4000-8000-{(int)place[0]:x12}");
 
     private ReadOnlyMemory<byte> RowsOf(SpreadTable table)
     {

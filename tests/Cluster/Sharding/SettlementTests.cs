@@ -162,6 +162,23 @@ public sealed class SettlementTests
         await FinishAsync(bank, east, givesUp: false, East, West, North);
     }
 
+    /// <summary>A rescue expels all at once, so no silent survivor stops the first settlement.</summary>
+    [Fact]
+    public async Task No_place_is_filled_before_the_decisions_of_all_lost_ones_are_recorded()
+    {
+        await using SpreadBank bank = await StartAsync();
+        await CommitAsync(bank, call => call.Kind == PartCall.Prepare);
+        await using LostPlace east = await LoseAsync(bank, "east"), west = await LoseAsync(bank, "west");
+
+        DbException refused = await Assert.ThrowsAsync<DbException>(() => west.EndTransactionsAsync([]));
+        Assert.Contains("east is lost too", refused.Message, StringComparison.Ordinal);
+        await east.EndTransactionsAsync(east.Decided);
+        await west.EndTransactionsAsync([]);
+        await west.FillAsync();
+
+        await FinishAsync(bank, east, givesUp: false, East, West, North);
+    }
+
     private static long KeyIn(Func<int, bool> bucket) =>
         Enumerable.Range(1, 100).First(key => bucket(BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount)));
 
