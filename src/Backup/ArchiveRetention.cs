@@ -30,8 +30,9 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
         ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
         Func<BackupManifest, bool> isContinued = ContinuedBy(archives, own.Uuid);
-        (BackupManifest oldest, HashSet<string> kept, bool isFilled) =
-            rule.Choose(backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now, isContinued);
+        (BackupManifest oldest, HashSet<string> kept, bool isFilled) = rule.Choose(
+            backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now, isContinued,
+            KnownDamage.Unusable(files, shelf, shelved));
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
             throw new BackupException($"{oldest.Name}, the oldest backup to keep, is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");

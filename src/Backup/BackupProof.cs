@@ -51,7 +51,7 @@ public sealed record BackupProof(DateTimeOffset At, double Seconds, string By)
         Remove(files, backup, Verified);
     }
 
-    private static void Remove(IFileSystem files, string backup, string ending)
+    internal static void Remove(IFileSystem files, string backup, string ending)
     {
         if (files.FileExists(PathOf(backup, ending)))
             files.Delete(PathOf(backup, ending));

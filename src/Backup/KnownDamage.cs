@@ -35,11 +35,46 @@ public static class KnownDamage
         }
     }
 
+    /// <summary>Removes the record of a backup whose files have all been checked or rebuilt.</summary>
+    public static void Withdraw(IFileSystem files, string backup)
+    {
+        if (BackupProof.Read(files, backup, BackupProof.Verified)?.Damage is not null)
+        {
+            BackupProof.Remove(files, backup, BackupProof.Verified);
+        }
+    }
+
     /// <summary>Describes the recorded damage of the first link that has any; null if none has.</summary>
     public static string? In(IFileSystem files, BackupChain chain) =>
         chain.Links.Select(link => Of(files, link.Directory)).FirstOrDefault(damage => damage is not null);
 
-    private static string? Of(IFileSystem files, string backup)
+    /// <summary>The names of the backups with recorded damage, and of those that continue them.</summary>
+    /// <param name="backups">Oldest first.</param>
+    public static HashSet<string> Unusable(IFileSystem files, string shelf, IEnumerable<ShelvedBackup> backups)
+    {
+        HashSet<string> names = [];
+        foreach (ShelvedBackup backup in backups)
+        {
+            if ((backup.Manifest?.Parent is { } parent && names.Contains(parent.Name))
+                || Of(files, Path.Combine(shelf, backup.Name)) is not null)
+            {
+                names.Add(backup.Name);
+            }
+        }
+
+        return names;
+    }
+
+    /// <summary>The backups from which a restore can bring back the whole cluster, as far as anybody knows.</summary>
+    /// <param name="backups">Oldest first.</param>
+    public static IEnumerable<ShelvedBackup> Restorable(IFileSystem files, string shelf, IReadOnlyList<ShelvedBackup> backups)
+    {
+        HashSet<string> unusable = Unusable(files, shelf, backups);
+        return backups.Where(backup => backup.Manifest is { IsPartial: false } && !unusable.Contains(backup.Name));
+    }
+
+    /// <summary>Describes the recorded damage of one backup's own files; null if there is none.</summary>
+    public static string? Of(IFileSystem files, string backup)
     {
         string name = Path.GetFileName(backup);
         try

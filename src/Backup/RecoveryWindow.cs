@@ -30,7 +30,11 @@ public static class RecoveryWindow
         ArchiveIndex archive = ArchiveIndex.Read(source, archives, cluster, runs: runs);
         var segments = new WindowSegments(archive, replicaset => ArchiveIndex.ReadPart(
             source, archives, InheritedParts.ClusterOf(source, archives, archive, replicaset, archive.NotedMarks()), replicaset, runs));
-        ShelvedBackup[] backups = [.. leading(archive).Where(backup => !backup.Manifest!.IsPartial).OrderBy(backup => backup.Manifest!.Lsn)];
+        ShelvedBackup[] backups =
+        [
+            .. leading(archive).IntersectBy(KnownDamage.Restorable(files, shelf, shelved).Select(one => one.Name), one => one.Name)
+                .OrderBy(backup => backup.Manifest!.Lsn),
+        ];
         var stretches = new List<RecoveryStretch>();
         for (int i = 0; i < backups.Length; i++)
             Join(stretches, segments.After(backups[i].Name, backups[i].Manifest!, backups.ElementAtOrDefault(i + 1)?.Manifest));

@@ -57,6 +57,28 @@ public sealed class ScheduledBackupTests : IDisposable
         await Peer.PicodataAsync(0, "backup", "verify", Path.Combine(shelf, said.Split('\n')[0]));
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task A_backup_that_is_known_to_be_damaged_does_not_count_as_done()
+    {
+        string shelf = directory.Sub("shelf");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--backup-dir", shelf);
+        string backup = Path.Combine(shelf, (string)(await instance.ScalarAsync("BACKUP"))!);
+        string snapshot = Directory.GetFiles(backup, "*.snap").Single();
+        byte[] bytes = await File.ReadAllBytesAsync(snapshot);
+        bytes[^300] ^= 1;
+        await File.WriteAllBytesAsync(snapshot, bytes);
+        await Peer.PicodataAsync(1, "backup", "verify", backup);
+
+        Assert.Equal(true, await instance.ScalarAsync("SELECT problem LIKE '%found damage%' FROM _pico_backup"));
+        Assert.Contains("DAMAGED", await Peer.PicodataAsync(0, "backup", "list", shelf), StringComparison.Ordinal);
+        await Peer.PicodataAsync(1, "backup", "window", shelf, "--verify");
+        await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '0 0 1 1 *'");
+
+        const string Intact = "SELECT count(*) FROM _pico_backup WHERE problem IS NULL";
+        await Poll.UntilAsync(async () => Equals(1L, await instance.ScalarAsync(Intact)), pauseMs: 50, detail: () => instance.LogTail());
+    }
+
     /// <summary>Both want the same name at the same second, and each has its own idea of how many shall stay.</summary>
     [Fact]
     [Trait("speed", "long")]

@@ -49,9 +49,15 @@ public sealed class BackupCopy(IFileSystem files, string[] sources, string targe
 
             IEnumerable<BackedFile> own = ((string[])[BackupManifest.SignatureName, BackupManifest.FileName])
                 .Where(file => source.FileExists(Path.Combine(from, file))).Select(file => Describe(name, file));
+            bool hasMended = false;
             foreach (BackedFile file in manifest.Files.Concat(own))
             {
-                Complete(from, to, file);
+                hasMended |= Complete(from, to, file);
+            }
+
+            if (hasMended)
+            {
+                KnownDamage.Withdraw(files, to);
             }
 
             if (files.FileExists(mark) && IsOwnMark(mark))
@@ -96,10 +102,12 @@ public sealed class BackupCopy(IFileSystem files, string[] sources, string targe
         return new BackedFile(file, length, sha256);
     }
 
-    private void Complete(string from, string to, BackedFile file)
+    /// <summary>True if the file had to be written.</summary>
+    private bool Complete(string from, string to, BackedFile file)
     {
         string path = Path.Combine(to, file.Name), sumsPath = RepairData.PathOf(to, file.Name);
-        if (BackupCheck.FindDamage(files, to, file, static _ => { }, cancel) is not null)
+        bool isDamaged = BackupCheck.FindDamage(files, to, file, static _ => { }, cancel) is not null;
+        if (isDamaged)
         {
             using IFile whole = source.OpenRead(Path.Combine(from, file.Name));
             WholeFile.Copy(whole, file.Sha256, files, path, cancel);
@@ -113,5 +121,7 @@ public sealed class BackupCopy(IFileSystem files, string[] sources, string targe
             using IFile whole = files.OpenRead(path);
             wanted.Write(files, whole, cancel);
         }
+
+        return isDamaged;
     }
 }

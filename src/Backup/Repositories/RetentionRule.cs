@@ -20,14 +20,17 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
     /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
     /// <param name="pinned">Names of backups that stay in any case.</param>
     /// <param name="isContinued">False for a backup with commits that a failover has lost. An older backup then stays too.</param>
+    /// <param name="damaged">Names of backups that take no intact one's place.</param>
     /// <remarks>The result is filled if there are as many backups as the rule asks for.</remarks>
     public (BackupManifest Oldest, HashSet<string> Kept, bool IsFilled) Choose(
-        IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now, Func<BackupManifest, bool>? isContinued = null)
+        IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now, Func<BackupManifest, bool>? isContinued = null,
+        IReadOnlySet<string>? damaged = null)
     {
         // After a failover in an asynchronous tier, a later backup may have a lower LSN.
         BackupManifest[] all = [.. backups.OrderByDescending(one => one.Place.Term).ThenByDescending(one => one.Lsn)
             .ThenByDescending(one => one.Name, StringComparer.Ordinal)];
-        BackupManifest[] whole = [.. all.Where(one => !one.IsPartial)];
+        bool IsIntact(BackupManifest one) => damaged?.Contains(one.Name) != true;
+        BackupManifest[] whole = [.. all.Where(one => !one.IsPartial && IsIntact(one))];
         now = MomentsBeforeJumps(all).Append(all[0].Moment).Append(now).Min();
         int recent = Days == 0 ? 1 : Array.FindLastIndex(whole, one => (now - one.Moment).TotalDays < Days) + 2;
         BackupManifest oldest = (KeepsAll ? null : whole.Take(Math.Max(Count, recent)).LastOrDefault()) ?? all[^1];
@@ -40,11 +43,18 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
             kept.Add(child.Parent!.Name);
         }
 
-        return (oldest, kept, whole.Length >= Math.Max(Count, recent));
+        bool isFilled = whole.Length >= Math.Max(Count, recent);
+        if (!isFilled && damaged is { Count: > 0 })
+        {
+            // Nothing replaces them yet, and they may be repaired.
+            kept.UnionWith(Choose(all, pinned, now, isContinued).Kept);
+        }
 
-        IEnumerable<BackupManifest> Firsts(int periods, Func<DateTimeOffset, long> periodOf) => whole
+        return (oldest, kept, isFilled);
+
+        IEnumerable<BackupManifest> Firsts(int periods, Func<DateTimeOffset, long> periodOf) => all.Where(one => !one.IsPartial)
             .GroupBy(one => periodOf(one.Moment)).Where(period => periods > 0 && periodOf(now) - period.Key < periods)
-            .Select(period => period.Last());
+            .Select(period => period.LastOrDefault(IsIntact) ?? period.Last());
     }
 
     /// <summary>A clock that jumps ahead also dates the newest backups. Their only sign is a gap much longer than the one before.</summary>

@@ -92,7 +92,11 @@ internal sealed class BackupGauges(InstanceContext here, Membership member, Inst
         {
             IFileSystem files = here.Reachable;
             string root = here.Config.BackupDir;
-            ShelvedBackup[] own = [.. BackupShelf.List(files, root, passesOver: true).Where(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid && !backup.Manifest.IsPartial)];
+            ShelvedBackup[] own =
+            [
+                .. KnownDamage.Restorable(files, root, BackupShelf.List(files, root, passesOver: true))
+                    .Where(backup => backup.Manifest!.ClusterUuid == member.Identity.ClusterUuid),
+            ];
             known = new Shelf(own.Length, own.LastOrDefault()?.Manifest, own.Reverse().FirstOrDefault(backup => BackupProof.Read(files, Path.Combine(root, backup.Name)) is not null)?.Manifest);
             isRead = true;
         }

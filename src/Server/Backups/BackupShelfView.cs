@@ -35,9 +35,13 @@ internal sealed class BackupShelfView(InstanceContext here)
 
     private BackupEntry Describe(IFileSystem reachable, ShelvedBackup backup)
     {
-        BackupProof? proof = BackupProof.Read(reachable, Path.Combine(here.Config.BackupDir, backup.Name));
+        string directory = Path.Combine(here.Config.BackupDir, backup.Name);
+        BackupProof? proof = BackupProof.Read(reachable, directory);
         return backup.Manifest is not { } manifest
             ? new BackupEntry(backup.Name, null, null, null, null, null, null, null, backup.Problem)
-            : new BackupEntry(backup.Name, manifest.ClusterName, manifest.Moment, manifest.Parent?.Name, manifest.Encryption is null ? manifest.Rows : null, manifest.Bytes, proof?.At, proof?.Seconds, WhyPartial(manifest));
+            : new BackupEntry(
+                backup.Name, manifest.ClusterName, manifest.Moment, manifest.Parent?.Name,
+                manifest.Encryption is null ? manifest.Rows : null, manifest.Bytes, proof?.At, proof?.Seconds,
+                KnownDamage.Of(reachable, directory) ?? WhyPartial(manifest));
     }
 }

@@ -50,8 +50,18 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
         }
     }
 
-    Task<IReadOnlyList<DateTimeOffset>> IScheduledBackups.FindAsync(CancellationToken cancel) => Task.Run<IReadOnlyList<DateTimeOffset>>(
-        () => [.. BackupShelf.List(here.Config.Buckets.Files(cancel), here.Config.BackupDir).Where(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid && !backup.Manifest.IsPartial).Select(backup => backup.Manifest!.Moment)], cancel);
+    Task<IReadOnlyList<DateTimeOffset>> IScheduledBackups.FindAsync(CancellationToken cancel) => Task.Run(() => UsableMoments(cancel), cancel);
+
+    private IReadOnlyList<DateTimeOffset> UsableMoments(CancellationToken cancel)
+    {
+        IFileSystem files = here.Config.Buckets.Files(cancel);
+        return
+        [
+            .. from backup in KnownDamage.Restorable(files, here.Config.BackupDir, BackupShelf.List(files, here.Config.BackupDir))
+               where backup.Manifest!.ClusterUuid == member.Identity.ClusterUuid
+               select backup.Manifest!.Moment,
+        ];
+    }
 
     /// <summary>How many backups the newest one is made of. Where it cannot be continued, the next is a full one by itself.</summary>
     private int LengthOfChain()

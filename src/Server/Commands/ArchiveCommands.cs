@@ -37,6 +37,13 @@ internal static class ArchiveCommands
                     Console.Out.WriteLine($"  {Moment(stretch.From)} to {Moment(stretch.To)}  LSN {stretch.FromLsn} to {stretch.ToLsn}  {what}");
                     isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster, Archives(parsed), stretch, keys, stop.Token);
                 }
+
+                foreach (string damage in cluster.Backups
+                    .Select(one => KnownDamage.Of(files, Path.Combine(shelf, one.Name))).OfType<string>())
+                {
+                    Console.Out.WriteLine($"  DAMAGED, and left out: {damage}");
+                    isWhole &= !parsed.GetValue(verify);
+                }
             }
 
             return Task.FromResult(isWhole ? 0 : 1);

@@ -171,10 +171,11 @@ internal static class BackupCommand
 
             Guid? cluster = parsed.GetValue(ClusterOption.One) is { } said ? ShelfClusters.Read(files, shelf, []).Choose(new ClusterWish(said)).Uuid : null;
             bool areSeveral = all.Select(backup => backup.Manifest?.ClusterUuid).Distinct().Count(uuid => uuid is not null) > 1;
-            HashSet<string> pinned = BackupPin.In(files, shelf);
+            HashSet<string> pinned = BackupPin.In(files, shelf), damaged = KnownDamage.Unusable(files, shelf, all);
             foreach (ShelvedBackup backup in all.Where(backup => cluster is null || backup.Manifest?.ClusterUuid == cluster))
             {
-                Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) + (pinned.Contains(backup.Name) ? ", pinned" : "") : $"{backup.Name}  {backup.Problem}");
+                string notes = (pinned.Contains(backup.Name) ? ", pinned" : "") + (damaged.Contains(backup.Name) ? ", DAMAGED" : "");
+                Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) + notes : $"{backup.Name}  {backup.Problem}");
             }
 
             return 0;

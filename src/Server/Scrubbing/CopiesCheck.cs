@@ -71,7 +71,8 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
         }
 
         HashSet<string> kept = rule.Choose(
-            own.UnionBy(Own(BackupShelf.List(files, target)), one => one.Name), BackupPin.In(files, target), here.Time.GetUtcNow()).Kept;
+            own.UnionBy(Own(BackupShelf.List(files, target)), one => one.Name), BackupPin.In(files, target), here.Time.GetUtcNow(),
+            damaged: KnownDamage.Unusable(files, here.Config.BackupDirs[0], copy.Backups())).Kept;
         string[] damage =
         [
             .. from backup in own

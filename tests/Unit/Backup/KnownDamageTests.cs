@@ -49,6 +49,58 @@ public sealed class KnownDamageTests
         Assert.Equal(full.Name, history.Continue().Parent!.Name);
     }
 
+    [Theory]
+    [InlineData(1, 1, true)]
+    [InlineData(2, 0, false)]
+    public async Task A_damaged_backup_does_not_take_the_place_of_an_intact_one(int count, int months, bool isFirstDamaged)
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        BackupManifest[] all = [history.BackUp(), history.BackUp(), history.BackUp()];
+        (BackupManifest damaged, BackupManifest intact) = isFirstDamaged ? (all[0], all[1]) : (all[2], all[0]);
+        FlipBit(history, damaged);
+        Verify(history, damaged);
+
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(count, Months: months), []);
+
+        Assert.Contains(intact.Name, BackupShelf.Names(history.Disk, ArchivedHistory.Shelf));
+    }
+
+    [Fact]
+    public async Task A_damaged_backup_stays_while_nothing_replaces_it_but_opens_no_window()
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        BackupManifest damaged = history.BackUp();
+        history.Put((1, 11));
+        BackupManifest intact = history.BackUp();
+        history.Ship();
+        FlipBit(history, damaged);
+        Verify(history, damaged);
+
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(3), []);
+
+        Assert.Equal([damaged.Name, intact.Name], BackupShelf.Names(history.Disk, ArchivedHistory.Shelf));
+        Assert.Equal(
+            intact.Name, RecoveryWindow.Of(history.Disk, ArchivedHistory.Shelf, [history.Archive], ArchivedHistory.Cluster)[0].Backup);
+    }
+
+    [Fact]
+    public async Task A_repair_withdraws_the_record()
+    {
+        await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
+        history.Create();
+        BackupManifest full = history.BackUp();
+        string? Copy(string[] from, string to) => new BackupCopy(history.Disk, from, to, _ => { }, CancellationToken.None).Run(full.Name);
+        Assert.Null(Copy([ArchivedHistory.Shelf], "/second"));
+        FlipBit(history, full);
+        Verify(history, full);
+
+        Assert.Null(Copy([ArchivedHistory.Shelf, "/second"], ArchivedHistory.Shelf));
+
+        Assert.Equal(full.Name, history.Continue().Parent!.Name);
+    }
+
     private static BackupCheck Verify(ArchivedHistory history, BackupManifest backup)
     {
         BackupCheck check = history.Verify(backup.Name);
