@@ -14,6 +14,9 @@ internal sealed class StatementUses
     /// <summary>The primary keys that a GROUP BY relies on, outside of views.</summary>
     public List<TableIndex> GroupingKeys { get; } = [];
 
+    /// <summary>The indexes that an ON CONFLICT names.</summary>
+    public List<(TableDef Table, TableIndex Index)> Arbiters { get; } = [];
+
     /// <summary>The number of calls of stored functions, including inlined ones.</summary>
     public int StoredCalls { get; set; }
 

@@ -25,12 +25,25 @@ internal static class TextDependencies
             .Set("ev_qual", "<>")
             .Set("ev_action", ViewTrees.Of(scan, view))
             .Done());
-        UserTypeRows.Append(rows, "pg_depend", scan => OfViews(scan).Concat(OfTables(scan)).Concat(OfDomains(scan)).Concat(OfRowTypes(scan)));
+        UserTypeRows.Append(rows, "pg_depend", scan =>
+            OfViews(scan).Concat(OfTables(scan)).Concat(OfDomains(scan)).Concat(OfRowTypes(scan)).Concat(OfParameters(scan)));
     }
 
     /// <summary>Who names the type of a relation's rows comes after that relation.</summary>
     private static IEnumerable<Datum[]> OfRowTypes(SystemScan scan) =>
-        scan.Tables().Select(table => table.Oid).Concat(scan.Views().Select(view => view.Oid)).Select(oid => Row(scan, Types, CatalogOids.RowType(oid), Classes, oid, "i").Done());
+        scan.Tables().Select(table => table.Oid).Concat(scan.Views().Select(view => view.Oid)).SelectMany(oid => new[]
+        {
+            Row(scan, Types, CatalogOids.RowType(oid), Classes, oid, "i").Done(),
+            Row(scan, Types, CompositeType.RowArrayOid(oid), Types, CatalogOids.RowType(oid), "i").Done(),
+        });
+
+    /// <summary>A name stands for all its overloads, so a default may seem to call its own function.</summary>
+    private static IEnumerable<Datum[]> OfParameters(SystemScan scan) =>
+        from function in scan.Catalog.StoredFunctions
+        from text in function.Parameters.Select(parameter => parameter.Default).OfType<string>()
+        from needed in TextNames.In(text).SelectMany(name => Meant(scan.Catalog.OfTexts, name)).Distinct()
+        where needed != (Functions, function.Oid)
+        select Row(scan, Functions, function.Oid, needed.Catalog, needed.Oid, "n").Done();
 
     private static IEnumerable<Datum[]> OfViews(SystemScan scan) =>
         scan.Catalog.StoredQueries.SelectMany(view => Named(scan, Rules, view.Oid, view.Text).Concat(GroupingKeys(scan, view))

@@ -52,6 +52,30 @@ public sealed partial class DumpTests : IDisposable
     }
 
     [Fact]
+    public async Task Functions_are_loaded_whatever_their_bodies_and_parameters_rely_on()
+    {
+        using InstanceProcess from = await InstanceProcess.StartAsync(directory.Sub("from"));
+        using InstanceProcess to = await InstanceProcess.StartAsync(directory.Sub("to"));
+        await LoadAsync(Of(from), """
+            create table t (id int primary key, code int, v text);
+            create unique index on t (code);
+            create procedure by_key(a int) begin atomic insert into t values (a) on conflict (id) do nothing; end;
+            create procedure by_index(a int) begin atomic insert into t values (a, a) on conflict (code) do nothing; end;
+            create function grouped() returns text begin atomic select v from t group by id; end;
+            create sequence s;
+            create function drawn() returns bigint return nextval('s');
+            create function z() returns int language sql as 'select 1';
+            create function a(n int default z(), m bigint default nextval('s')) returns int language sql as 'select n';
+            create function counted(r t[]) returns int language sql as 'select cardinality(r)';
+            """);
+
+        string dump = await DumpAsync(Of(from), "pg_dumpall");
+        await LoadAsync(Of(to), dump);
+
+        Assert.Equal(dump, await DumpAsync(Of(to), "pg_dumpall"));
+    }
+
+    [Fact]
     public async Task A_database_and_a_public_schema_that_are_closed_to_all_stay_closed()
     {
         using InstanceProcess from = await InstanceProcess.StartAsync(directory.Sub("from"));

@@ -21,6 +21,11 @@ internal static class ConflictBinder
                     SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist",
                     clause.Position)
             : clause.Target.Count == 0 ? null : FindArbiter(clause, written, scope, predicate);
+        if (arbiter is not null)
+        {
+            scope.Context.Uses.Arbiters.Add((table, arbiter));
+        }
+
         if (arbiter?.IsDeferrable ?? (clause.Action == Parsing.ConflictAction.Nothing && table.Indexes.Any(i => i.IsDeferrable)))
         {
             throw Error(

@@ -262,8 +262,8 @@ internal static class FunctionDdl
     /// <summary>PL/pgSQL is parsed and its types are looked up. Statements of SQL are bound, up to the first that may make what the others name.</summary>
     private static void Validate(DdlContext context, StoredFunction function)
     {
-        if (function is StoredAggregate
-            || (context.Evaluation.Settings?.Get("check_function_bodies") == "off" && !function.HasStandardBody))
+        // A standard body is no exception: its names are resolved at each run, and a dump may create their objects later.
+        if (function is StoredAggregate || context.Evaluation.Settings?.Get("check_function_bodies") == "off")
         {
             return;
         }
