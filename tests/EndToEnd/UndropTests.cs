@@ -52,6 +52,11 @@ public sealed class UndropTests : IDisposable
         await Peer.PicodataAsync(0, [.. undrop, "--table", "live", "--as", "swapped"]);
         Assert.Equal(2, await instance.ScalarAsync("SELECT id FROM swapped"));
         Assert.Contains("called before (live)", await Peer.PicodataAsync(1, [.. undrop, "--table", "old"]), StringComparison.Ordinal);
+        await instance.ScalarAsync("CREATE SCHEMA old; CREATE SCHEMA live");
+        await instance.ScalarAsync("DROP SCHEMA old");
+        await instance.ScalarAsync("ALTER SCHEMA live RENAME TO old; CREATE SCHEMA live; DROP SCHEMA old");
+        await Peer.PicodataAsync(0, [.. undrop, "--schema", "live", "--as", "swapped"]);
+        Assert.Contains("called before (live)", await Peer.PicodataAsync(1, [.. undrop, "--schema", "old"]), StringComparison.Ordinal);
 
         string[] drops =
         [

@@ -30,10 +30,10 @@ internal sealed class DropSearch(IFileSystem files, string path, IReadOnlyList<s
                 TypedObject[] dropped = [.. typed.Where(one => one.Find(gone) is not null)];
                 if (dropped.Length == 0)
                 {
-                    IEnumerable<string> names = gone.Where(one => one.Kind == CatalogKind.Table).Select(one => one.Name);
+                    IEnumerable<string> names = gone.Where(one => typed.Any(wish => wish.Kind == one.Kind)).Select(one => one.Name);
                     throw new ConfigException(
                         $"nothing was restored: the last DROP of {string.Join(" or ", typed)}, at LSN {drop.FirstLsn}, followed a RENAME "
-                        + $"in its transaction. Name the table as it was called before ({string.Join(", ", names)}), "
+                        + $"in its transaction. Name the {typed[0].Kind} as it was called before ({string.Join(", ", names)}), "
                         + $"with --as and --before-transaction {drop.FirstLsn}");
                 }
 
@@ -66,7 +66,8 @@ internal sealed class DropSearch(IFileSystem files, string path, IReadOnlyList<s
         {
             cancel.ThrowIfCancellationRequested();
             bool dropsTable = Array.Exists(gone, one => one.Kind == CatalogKind.Table);
-            bool isFound = gone.Length > 0 && typed.Any(one => one.Find(gone) is not null || (dropsTable && one.IsDroppedBy(change)));
+            bool isFound = gone.Length > 0 && typed.Any(one =>
+                one.Find(gone.Concat(gone.Select(history.AsLastNamed))) is not null || (dropsTable && one.IsDroppedBy(change)));
             last = isFound ? (change, gone) : last;
         }
 

@@ -22,6 +22,8 @@ public sealed record CatalogChange(CatalogObject? Before, CatalogObject? After)
 /// <param name="rows">The system spaces before the first transaction. They stay the caller's to dispose of.</param>
 public sealed class CatalogHistory(ReplayedRows rows)
 {
+    /// <summary>The names that the last transaction has given to schemas, before it dropped any.</summary>
+    private readonly Dictionary<uint, string> lastNames = [];
     private CatalogState? state;
     private Dictionary<(CatalogKind, uint, string), CatalogObject> objects = [];
 
@@ -41,6 +43,7 @@ public sealed class CatalogHistory(ReplayedRows rows)
 
         (bool isChanged, bool drops) = (false, false);
         var erased = new HashSet<uint>();
+        lastNames.Clear();
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             RowBody body = row.Body;
@@ -65,6 +68,12 @@ public sealed class CatalogHistory(ReplayedRows rows)
 
         return isDescribed ? Describe(erased) : [];
     }
+
+    /// <summary>A schema under the name that it had when the last transaction dropped it. Other objects stay as they are.</summary>
+    public CatalogObject AsLastNamed(CatalogObject one) =>
+        one.Definition is SchemaDef schema && lastNames.TryGetValue(one.Oid, out string? name)
+            ? one with { Name = one.Name[..^CatalogLoader.Quote(schema.Name).Length] + CatalogLoader.Quote(name) }
+            : one;
 
     private static ReadOnlySpan<byte> BytesOf(LogTransaction transaction, RowBody body) =>
         transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key);
@@ -124,9 +133,17 @@ public sealed class CatalogHistory(ReplayedRows rows)
         }
 
         string key = reader.ReadString();
-        if (CatalogKey.Schema.IdIn(key) is { } schema && (isDeleted || SchemaDef.Read(schema, ref reader).Name.Length == 0))
+        if (CatalogKey.Schema.IdIn(key) is { } schema)
         {
-            erased.Add(schema);
+            string name = isDeleted ? "" : SchemaDef.Read(schema, ref reader).Name;
+            if (name.Length == 0)
+            {
+                erased.Add(schema);
+            }
+            else if (!erased.Contains(schema))
+            {
+                lastNames[schema] = name;
+            }
         }
         else if (isDeleted && CatalogKey.Function.IdIn(key) is { } function)
         {
