@@ -138,6 +138,10 @@ public sealed class OperatorTests : IDisposable
         Assert.Contains("22012", errors);
         (exitCode, output, _) = await AdminAsync(instance, "SELECT 1/0;\nSELECT 2 AS two;\n", "-t", "--ignore-errors");
         Assert.Equal((0, "2\n"), (exitCode, output));
+
+        // The rest of the script was meant for another database.
+        (exitCode, output, _) = await AdminAsync(instance, "\\restrict key\nSELECT 1;\n\\connect other\nSELECT 2;\n", "-t");
+        Assert.Equal((1, "1\n"), (exitCode, output));
     }
 
     [Fact]

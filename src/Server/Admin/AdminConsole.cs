@@ -76,10 +76,15 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
             string? line = await input.ReadLineAsync(cancel);
             string? word = reader.IsOpen ? null : line?.Trim().TrimEnd(';');
             line = word is "\\q" or "exit" or "quit" ? null : word is "help" or "\\?" ? "\\help" : line;
-            IEnumerable<string> statements = line is null ? [reader.TakeRest()]
+            IEnumerable<string>? statements = line is null ? [reader.TakeRest()]
                 : !reader.IsOpen && line.TrimStart().StartsWith('\\') ? ConsoleCommand(line.Trim())
                 : reader.Add(line);
-            foreach (string statement in statements)
+            if (statements is null && !options.IgnoreErrors && !prompts)
+            {
+                return 1;
+            }
+
+            foreach (string statement in statements ?? [])
             {
                 if (statement.Trim().Length > 0 && !await ExecuteAsync(client, statement, cancel) && !options.IgnoreErrors && !prompts)
                 {
@@ -124,7 +129,8 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
         }
     }
 
-    private IEnumerable<string> ConsoleCommand(string command)
+    /// <summary>Returns the statements to run, or null for an unknown command.</summary>
+    private IEnumerable<string>? ConsoleCommand(string command)
     {
         string[] words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         switch (words)
@@ -146,9 +152,11 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
                 return [Tables];
             case ["\\e"]:
                 return [Edited()];
+            case ["\\restrict" or "\\unrestrict", _]:
+                break; // pg_dump writes these for psql
             default:
                 errors.WriteLine($"unknown command '{command}', type '\\help' for help");
-                break;
+                return null;
         }
 
         return [];
