@@ -35,19 +35,15 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
         int recent = Days == 0 ? 1 : Array.FindLastIndex(whole, one => (now - one.Moment).TotalDays < Days) + 2;
         BackupManifest oldest = (KeepsAll ? null : whole.Take(Math.Max(Count, recent)).LastOrDefault()) ?? all[^1];
         oldest = whole.SkipWhile(one => !ReferenceEquals(one, oldest)).FirstOrDefault(isContinued ?? (_ => true)) ?? oldest;
-        IEnumerable<BackupManifest> chosen =
-            all.Take(Array.IndexOf(all, oldest) + 1).Concat(Firsts(Weeks, WeekOf)).Concat(Firsts(Months, MonthOf));
+        bool isFilled = whole.Length >= Math.Max(Count, recent);
+
+        // A damaged backup may be repaired, so it stays until enough intact ones replace it.
+        IEnumerable<BackupManifest> chosen = all.Take(Array.IndexOf(all, oldest) + 1).Concat(all.Where(one => !isFilled && !IsIntact(one)))
+            .Concat(Firsts(Weeks, WeekOf)).Concat(Firsts(Months, MonthOf));
         HashSet<string> kept = [.. chosen.Select(one => one.Name), .. pinned];
         foreach (BackupManifest child in all.Where(one => one.Parent is not null && kept.Contains(one.Name)))
         {
             kept.Add(child.Parent!.Name);
-        }
-
-        bool isFilled = whole.Length >= Math.Max(Count, recent);
-        if (!isFilled && damaged is { Count: > 0 })
-        {
-            // Nothing replaces them yet, and they may be repaired.
-            kept.UnionWith(Choose(all, pinned, now, isContinued).Kept);
         }
 
         return (oldest, kept, isFilled);

@@ -22,7 +22,12 @@ internal static class SettlementRecord
     }
 
     /// <summary>True once the decisions in a lost replicaset's archive have been recorded.</summary>
-    public static bool Has(Database home, Guid uuid) => SchemaRows.Read(home, $"{Prefix}{uuid:D}").Count > 0;
+    public static bool Has(Database home, Guid uuid) => SchemaRows.Read(home, Prefix).Exists(row =>
+    {
+        var reader = new MsgPackReader(row);
+        reader.ReadArrayHead();
+        return reader.ReadString() == $"{Prefix}{uuid:D}";
+    });
 
     /// <summary>Adds outcomes to a replicaset's row; completes when that is acknowledged. One call at a time.</summary>
     public static async Task WriteAsync(Database home, Guid uuid, string name, IReadOnlyDictionary<Guid, bool> added)

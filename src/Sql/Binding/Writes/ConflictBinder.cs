@@ -13,13 +13,7 @@ internal static class ConflictBinder
         var scope = new Scope(outer);
         scope.Add(written.Range, clause.Position);
         BoundExpression? predicate = ExpressionBinder.BindWhere(clause.TargetWhere, scope);
-        TableIndex? arbiter = clause.Constraint is not null
-            ? Arbiters(table, written.Source.Range).FirstOrDefault(
-                one => one.Index.Name == clause.Constraint || (one.Index.IsPrimary && table.PrimaryKeyName == clause.Constraint)).Index
-                ?? table.Indexes.FirstOrDefault(index => index.IsExclusion && index.Name == clause.Constraint)
-                ?? throw Error(
-                    SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist",
-                    clause.Position)
+        TableIndex? arbiter = clause.Constraint is { } constraint ? NamedArbiter(constraint, written, clause.Position)
             : clause.Target.Count == 0 ? null : FindArbiter(clause, written, scope, predicate);
         if (arbiter is not null)
         {
@@ -80,6 +74,15 @@ internal static class ConflictBinder
             Where = where,
             Excluded = excluded.Source.Range,
         };
+    }
+
+    private static TableIndex NamedArbiter(string constraint, WrittenRelation written, int position)
+    {
+        TableDef table = written.Source.Table;
+        return Arbiters(table, written.Source.Range)
+            .FirstOrDefault(one => one.Index.Name == constraint || (one.Index.IsPrimary && table.PrimaryKeyName == constraint)).Index
+            ?? table.Indexes.FirstOrDefault(index => index.IsExclusion && index.Name == constraint)
+            ?? throw Error(SqlStates.UndefinedObject, $"constraint \"{constraint}\" for table \"{table.Name}\" does not exist", position);
     }
 
     /// <summary>
