@@ -69,9 +69,9 @@ internal sealed class SessionRouter(
                 {
                     bool isPrivate = client.IsPrivate && (IsEncrypted || Loopback.Is(address));
                     byte[] opening = SessionOpening.Encode(trustedUser, client.Address, kind, isPrivate);
-                    Stream stream = await network.OpenAsync(address, StreamServices.Session, opening, either.Token).ConfigureAwait(false);
+                    Stream stream = await DialAsync(address, opening, either.Token).ConfigureAwait(false);
                     Interlocked.Exchange(ref opened, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
-                    return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
+                    return new RoutedStream(stream, () => IsReplaced(address), time);
                 }
                 catch (PeerException failed)
                 {
@@ -84,6 +84,29 @@ internal sealed class SessionRouter(
             }
 
             await PauseAsync(Task.WhenAny(next, other), reason, cancel, either.Token).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsReplaced(string address) => runsHere() || (primary() is { } now && now != address);
+
+    /// <summary>Gives up when another instance is the primary. A vanished machine would keep the caller for seconds.</summary>
+    private async Task<Stream> DialAsync(string address, byte[] opening, CancellationToken cancel)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task<Stream> dial = network.OpenAsync(address, StreamServices.Session, opening, ending.Token).AsTask();
+        for (Task next = changed(); !dial.IsCompleted && !IsReplaced(address); next = changed())
+        {
+            await Task.WhenAny(next, dial).ConfigureAwait(false);
+        }
+
+        await (dial.IsCompleted ? Task.CompletedTask : ending.CancelAsync()).ConfigureAwait(false);
+        try
+        {
+            return await dial.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new PeerException(PeerFailure.Unreachable, $"{address} is no longer the primary");
         }
     }
 

@@ -1,7 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Picodata.Core;
 using Picodata.Peers;
+using Picodata.PgWire;
 using Picodata.Server;
+using Picodata.Sql;
 using Xunit;
 
 namespace Picodata.Unit.Server;
@@ -29,5 +32,35 @@ public sealed class SessionRouterTests
         Assert.True(read.IsCompleted, "it waits for a primary that is gone");
         // a socket that is closed under a read ends it with an error or as a stream that is over, whichever comes first
         Assert.True(read.IsFaulted || await read == 0);
+    }
+
+    [Fact]
+    public async Task A_connection_leaves_a_vanished_primary_when_another_is_known()
+    {
+        var changes = new Pulse();
+        string primary = "127.0.0.1:1";
+        var router = new SessionRouter(
+            new Vanished(primary), () => Volatile.Read(ref primary), () => false, (_, _) => default, () => changes.Next,
+            TimeProvider.System)
+        {
+            ResumeHere = (_, _) => Stream.Null,
+        };
+        ValueTask<Stream?> opening = router.OpenAsync(SessionPlace.Anywhere, null, new LoginOrigin(null), CancellationToken.None);
+        Assert.False(opening.IsCompleted);
+
+        Volatile.Write(ref primary, "127.0.0.1:2");
+        changes.Beat();
+
+        await using Stream? stream = await opening;
+        Assert.NotNull(stream);
+    }
+
+    private sealed class Vanished(string silent) : IPeerNetwork
+    {
+        public ValueTask<ReadOnlyMemory<byte>> CallAsync(
+            string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => new(arguments);
+
+        public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) =>
+            address == silent ? new(new TaskCompletionSource<Stream>().Task.WaitAsync(cancel)) : new(Stream.Null);
     }
 }
