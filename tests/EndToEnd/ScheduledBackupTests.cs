@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.EndToEnd.Watching;
 using Picodata.Peers;
 using Xunit;
 
@@ -61,8 +62,9 @@ public sealed class ScheduledBackupTests : IDisposable
     [Trait("speed", "slow")]
     public async Task A_backup_that_is_known_to_be_damaged_does_not_count_as_done()
     {
-        string shelf = directory.Sub("shelf");
-        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--backup-dir", shelf);
+        string shelf = directory.Sub("shelf"), door = $"127.0.0.1:{Ports.Next()}";
+        string[] flags = ["--backup-dir", shelf, .. Scraped.Listen(door)];
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), flags);
         string backup = Path.Combine(shelf, (string)(await instance.ScalarAsync("BACKUP"))!);
         string snapshot = Directory.GetFiles(backup, "*.snap").Single();
         byte[] bytes = await File.ReadAllBytesAsync(snapshot);
@@ -72,6 +74,8 @@ public sealed class ScheduledBackupTests : IDisposable
 
         Assert.Equal(true, await instance.ScalarAsync("SELECT problem LIKE '%found damage%' FROM _pico_backup"));
         Assert.Contains("DAMAGED", await Peer.PicodataAsync(0, "backup", "list", shelf), StringComparison.Ordinal);
+        await Poll.UntilAsync(async () => (await Scraped.FromAsync(door)).Series("pico_backups").Any());
+        Assert.Equal(0, (await Scraped.FromAsync(door)).Sum("pico_backups"));
         await Peer.PicodataAsync(1, "backup", "window", shelf, "--verify");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '0 0 1 1 *'");
 

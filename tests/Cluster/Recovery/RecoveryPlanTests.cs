@@ -36,6 +36,19 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
+    public void The_plan_warns_of_an_instance_that_may_be_carrying_out_an_earlier_one()
+    {
+        RecoveryVoice survivor = Voice("default_1_2", term: 4, lsn: 90);
+        var starting = new PeerException(PeerFailure.Refused, "it is starting", PeerErrors.Uninitialized);
+
+        string text = Plan(survivor, RecoveryVoice.Failed("host:3301", starting)).Text(Now);
+
+        Assert.Contains("WARNING: the instance at host:3301 is not ready: it is starting", text);
+        Assert.Contains("this plan would found a second cluster", text);
+        Assert.DoesNotContain("WARNING", Plan(survivor).Text(Now));
+    }
+
+    [Fact]
     public void Of_two_directories_of_one_instance_the_one_with_more_rows_speaks_for_it()
     {
         RecoveryVoice older = Voice("default_1_2", term: 4, lsn: 80), newer = Voice("default_1_2", 4, 90) with { Address = "spare:3302" }, silent = new("host:3301", null, "connection refused");

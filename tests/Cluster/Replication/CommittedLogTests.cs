@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
 using Picodata.Replication;
+using Picodata.Storage.Files;
 using Picodata.Storage;
 using Xunit;
 
@@ -9,6 +10,35 @@ namespace Picodata.ClusterUnit.Replication;
 /// <summary>The committed log of a primary that has only just become one.</summary>
 public sealed class CommittedLogTests
 {
+    [Fact]
+    public async Task A_demoted_primary_can_read_its_log_before_its_fence()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(1);
+        ReplicationNode node = set["a"].Node!;
+        bool wasRead = false;
+        Task Read(CommittedLog committed, CancellationToken ended)
+        {
+            wasRead = true;
+            return Task.CompletedTask;
+        }
+
+        var catalog = new LateCatalog(new ClusterBuilder(replicationFactor: 1));
+        var desk = new Picodata.Cluster.MemberDesk(() => node, () => "r1", catalog, TimeProvider.System)
+        {
+            BeforeFence = () => node.ReadCommittedAsync(Read, CancellationToken.None),
+        };
+        var order = new MsgPackWriter();
+        order.WriteArrayHead(4);
+        order.WriteString("r1");
+        order.WriteInt64(2);
+        order.WriteInt64(catalog.Term);
+        order.WriteInt64(60_000);
+
+        await desk.DemoteAsync(order.WrittenMemory, CancellationToken.None);
+
+        Assert.Equal((true, 2L), (wasRead, node.PromisedTerm));
+    }
+
     /// <summary>An archive that began without the reign's row would name the wrong origin, or none.</summary>
     [Fact]
     public async Task Its_reigns_are_known_when_the_first_row_of_the_present_one_is_committed()

@@ -141,6 +141,26 @@ public sealed class GlobalRowsTests
     }
 
     [Fact]
+    public async Task An_image_over_the_limit_of_a_commit_is_reported_and_followed_by_a_pause()
+    {
+        const int Rows = 66_000; // Only a commit that may exceed 4 MiB is measured, and a row counts as 64 bytes or more.
+        await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);
+        (Database source, Database owner) = (home["a"].Database, other["a"].Database);
+        Tables.Prepare(source);
+        Tables.Create(source, Global, isGlobal: true);
+        await source.WaitDurableAsync(Commit(source, Fill), CancellationToken.None);
+        owner.Engine.Room.LongestCommit = 100_000;
+
+        await using var following = new Following(home, other);
+        await Poll.UntilAsync(() => !following.Warnings.IsEmpty);
+
+        Assert.Contains("next attempt is in 0.1 s: transaction is too large", following.Warnings.First().Text, StringComparison.Ordinal);
+
+        static void Fill(Transaction transaction) =>
+            Enumerable.Range(1, Rows).ToList().ForEach(key => TestTables.Put(transaction, Global, key, key));
+    }
+
+    [Fact]
     public async Task The_rows_of_a_sharded_table_that_is_dropped_again_stay_at_the_home()
     {
         await using TestReplicaset home = await TestReplicaset.StartAsync(1), other = await TestReplicaset.StartAsync(1);

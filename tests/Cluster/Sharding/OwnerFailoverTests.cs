@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
+using Picodata.Harness.Disk;
 using Picodata.Sharding;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 using Picodata.Unit.Sharding;
 using Xunit;
 
@@ -57,6 +59,33 @@ public sealed class OwnerFailoverTests
         await RemoteBranchTests.WriteAsync(after, BranchWrite.Insert, 2, 22);
         await await after.CommitAsync();
         Assert.Equal([new(0, 0), new(1, 1), new(2, 22)], set["b"].Rows());
+    }
+
+    [Fact]
+    public async Task An_owner_gives_no_list_of_doubts_when_a_commit_was_taken_back_meanwhile()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(1);
+        TestMember a = set["a"];
+        await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
+        await using var primary = new OwnerPrimary(set, "a", peers: new QuestionsToHome(_ => default).For("owner", () => false));
+        MsgPackWriter question = PartWire.Begin(PartCall.Doubts, 1);
+        question.WriteString("");
+        Task AskAsync() => primary.CallAsync(BranchService.PartProcedure, question.WrittenMemory, CancellationToken.None).AsTask();
+        await AskAsync();
+
+        // The wait for replicas comes after the list is read, and before it is given.
+        a.Database.SetReplicaWait(async cancel =>
+        {
+            a.Disk.Faults = operation =>
+                operation.Kind == DiskOperationKind.Write && operation.Path.EndsWith(".xlog", StringComparison.Ordinal)
+                    ? DiskFault.Full
+                    : DiskFault.None;
+            await Assert.ThrowsAsync<DbException>(() => a.PutAcknowledgedAsync(1, 1));
+            a.Disk.Faults = null;
+        });
+
+        PeerException refused = await Assert.ThrowsAsync<PeerException>(AskAsync);
+        Assert.Contains("commits were rolled back", refused.Message, StringComparison.Ordinal);
     }
 
     private static Owners Coordinator(TestReplicaset set, TestDecisions decisions, bool isUpgraded)

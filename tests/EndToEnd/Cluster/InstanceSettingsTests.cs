@@ -84,6 +84,24 @@ public sealed class InstanceSettingsTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
+    public async Task A_stop_warns_of_an_archive_that_lacks_the_last_commits()
+    {
+        // No run can be created below a file.
+        string archive = cluster.Sub("archive");
+        File.WriteAllText(archive, "");
+        InstanceProcess instance = await cluster.StartAsync("i1", "--archive-dir", archive);
+        await instance.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY)");
+
+        await instance.StopAsync();
+
+        await Poll.UntilAsync(
+            () => instance.LogLines().Any(line => line.Contains($"the archive {archive} lacks the last commits", StringComparison.Ordinal)),
+            seconds: 10,
+            detail: instance.LogTail);
+    }
+
+    [Fact]
     public async Task A_machine_that_lacks_a_stored_time_zone_lets_admin_reset_it()
     {
         InstanceProcess instance = await cluster.StartAsync("i1");

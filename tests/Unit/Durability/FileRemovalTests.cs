@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
+using Picodata.Server;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 using Picodata.Storage.Log;
@@ -123,6 +125,45 @@ public sealed class FileRemovalTests
         Assert.Contains("/data/00000000000000000005.xlog", Assert.Single(log.Warnings), StringComparison.Ordinal);
         removal.Pin(1, () => null);
         Assert.True(removal.Run(diskIsFull: false));
+    }
+
+    /// <summary>No archive is configured, because an instance may borrow the home's. A role shows in the first new row.</summary>
+    [Fact]
+    public async Task A_starting_instance_keeps_its_logs_until_it_has_a_role()
+    {
+        string root = Directory.CreateTempSubdirectory("pico-start-").FullName;
+        try
+        {
+            InstanceConfig config = new ConfigLoader().Load(
+                new Dictionary<string, string> { ["instance.instance_dir"] = root }, null, [], _ => null, root);
+            var files = new InstanceFiles(config, new RecoveryChoice(false, false), NullLoggerFactory.Instance, new(), _ => { });
+            await using (Database earlier = await files.OpenDatabaseAsync(null, null, CancellationToken.None))
+            {
+                await CreateTableAsync(earlier, 3000);
+            }
+
+            await using Database database = await files.OpenDatabaseAsync(null, null, CancellationToken.None);
+            database.Reconfigure(now => now with { CopyGrace = TimeSpan.Zero });
+            long? oldest = database.OldestLogLsn();
+
+            await database.CheckpointAsync(CancellationToken.None);
+            Assert.Equal(oldest, database.OldestLogLsn());
+
+            await CreateTableAsync(database, 3001);
+            await database.CheckpointAsync(CancellationToken.None);
+            Assert.NotEqual(oldest, database.OldestLogLsn());
+        }
+        finally
+        {
+            Directory.Delete(root, recursive: true);
+        }
+
+        static async Task CreateTableAsync(Database target, uint space)
+        {
+            using Transaction transaction = target.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            TestTables.Create(transaction, space, withSecondary: false);
+            await target.WaitDurableAsync(transaction.Commit(), CancellationToken.None);
+        }
     }
 
     private void Place(LogFileKind kind, long signature, int minutes, int length = 1) =>

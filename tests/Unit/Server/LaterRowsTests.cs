@@ -156,6 +156,17 @@ public sealed class LaterRowsTests : IAsyncLifetime
         Assert.All(await cluster.Session.RestoreAsync("LIST", default), line => Assert.Equal(Name, line.Text));
     }
 
+    [Fact]
+    public async Task The_advance_of_sequences_names_a_database_that_allows_no_connections()
+    {
+        await LoadAsync();
+        await cluster.Session.QueryAsync("ALTER DATABASE shop ALLOW_CONNECTIONS false", default);
+
+        (_, string[] unknown) = await SequenceAdvance.RunAsync(cluster, default);
+
+        Assert.Contains("all in shop, which allows no connections", unknown);
+    }
+
     /// <summary>The statements are those that 0.2.0 ran for <c>--rows-later</c>, and for a <c>--rows</c> that was killed.</summary>
     [Fact]
     public async Task A_table_that_an_older_version_has_renamed_gets_its_rows_and_its_name()
