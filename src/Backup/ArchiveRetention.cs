@@ -32,7 +32,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         Func<BackupManifest, bool> isContinued = ContinuedBy(archives, own.Uuid);
         (BackupManifest oldest, HashSet<string> kept, bool isFilled) = rule.Choose(
             backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now, isContinued,
-            KnownDamage.Unusable(files, shelf, shelved));
+            KnownDamage.Unusable(files, shelf, shelved).Keys);
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
             throw new BackupException($"{oldest.Name}, the oldest backup to keep, is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");

@@ -48,33 +48,34 @@ public static class KnownDamage
     public static string? In(IFileSystem files, BackupChain chain) =>
         chain.Links.Select(link => Of(files, link.Directory)).FirstOrDefault(damage => damage is not null);
 
-    /// <summary>The names of the backups with recorded damage, and of those that continue them.</summary>
+    /// <summary>The backups with recorded damage, and those that continue them. Gives the reason for each name.</summary>
     /// <param name="backups">Oldest first.</param>
-    public static HashSet<string> Unusable(IFileSystem files, string shelf, IEnumerable<ShelvedBackup> backups)
+    public static Dictionary<string, string> Unusable(IFileSystem files, string shelf, IEnumerable<ShelvedBackup> backups)
     {
-        HashSet<string> names = [];
+        // One listing spares a bucket a request for each backup without a record.
+        HashSet<string> present = files.DirectoryExists(shelf) ? [.. files.List(shelf).Select(entry => entry.Name)] : [];
+        Dictionary<string, string> reasons = [];
         foreach (ShelvedBackup backup in backups)
         {
-            if ((backup.Manifest?.Parent is { } parent && names.Contains(parent.Name))
-                || Of(files, Path.Combine(shelf, backup.Name)) is not null)
+            string? own = present.Contains(backup.Name + BackupProof.Verified) ? Of(files, Path.Combine(shelf, backup.Name)) : null;
+            if ((own ?? reasons.GetValueOrDefault(backup.Manifest?.Parent?.Name ?? "")) is { } reason)
             {
-                names.Add(backup.Name);
+                reasons[backup.Name] = reason;
             }
         }
 
-        return names;
+        return reasons;
     }
 
     /// <summary>The backups from which a restore can bring back the whole cluster, as far as anybody knows.</summary>
     /// <param name="backups">Oldest first.</param>
     public static IEnumerable<ShelvedBackup> Restorable(IFileSystem files, string shelf, IReadOnlyList<ShelvedBackup> backups)
     {
-        HashSet<string> unusable = Unusable(files, shelf, backups);
-        return backups.Where(backup => backup.Manifest is { IsPartial: false } && !unusable.Contains(backup.Name));
+        Dictionary<string, string> unusable = Unusable(files, shelf, backups);
+        return backups.Where(backup => backup.Manifest is { IsPartial: false } && !unusable.ContainsKey(backup.Name));
     }
 
-    /// <summary>Describes the recorded damage of one backup's own files; null if there is none.</summary>
-    public static string? Of(IFileSystem files, string backup)
+    private static string? Of(IFileSystem files, string backup)
     {
         string name = Path.GetFileName(backup);
         try

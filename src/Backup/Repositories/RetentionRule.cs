@@ -24,7 +24,7 @@ public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int M
     /// <remarks>The result is filled if there are as many backups as the rule asks for.</remarks>
     public (BackupManifest Oldest, HashSet<string> Kept, bool IsFilled) Choose(
         IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now, Func<BackupManifest, bool>? isContinued = null,
-        IReadOnlySet<string>? damaged = null)
+        ICollection<string>? damaged = null)
     {
         // After a failover in an asynchronous tier, a later backup may have a lower LSN.
         BackupManifest[] all = [.. backups.OrderByDescending(one => one.Place.Term).ThenByDescending(one => one.Lsn)

@@ -30,18 +30,19 @@ internal sealed class BackupShelfView(InstanceContext here)
     private IReadOnlyList<BackupEntry> DescribeBackups()
     {
         IFileSystem reachable = here.Reachable;
-        return [.. BackupShelf.List(reachable, here.Config.BackupDir, passesOver: true).Select(backup => Describe(reachable, backup))];
+        IReadOnlyList<ShelvedBackup> all = BackupShelf.List(reachable, here.Config.BackupDir, passesOver: true);
+        Dictionary<string, string> damage = KnownDamage.Unusable(reachable, here.Config.BackupDir, all);
+        return [.. all.Select(backup => Describe(reachable, backup, damage.GetValueOrDefault(backup.Name)))];
     }
 
-    private BackupEntry Describe(IFileSystem reachable, ShelvedBackup backup)
+    private BackupEntry Describe(IFileSystem reachable, ShelvedBackup backup, string? damage)
     {
-        string directory = Path.Combine(here.Config.BackupDir, backup.Name);
-        BackupProof? proof = BackupProof.Read(reachable, directory);
+        BackupProof? proof = BackupProof.Read(reachable, Path.Combine(here.Config.BackupDir, backup.Name));
         return backup.Manifest is not { } manifest
             ? new BackupEntry(backup.Name, null, null, null, null, null, null, null, backup.Problem)
             : new BackupEntry(
                 backup.Name, manifest.ClusterName, manifest.Moment, manifest.Parent?.Name,
                 manifest.Encryption is null ? manifest.Rows : null, manifest.Bytes, proof?.At, proof?.Seconds,
-                KnownDamage.Of(reachable, directory) ?? WhyPartial(manifest));
+                damage ?? WhyPartial(manifest));
     }
 }

@@ -38,8 +38,7 @@ internal static class ArchiveCommands
                     isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster, Archives(parsed), stretch, keys, stop.Token);
                 }
 
-                foreach (string damage in cluster.Backups
-                    .Select(one => KnownDamage.Of(files, Path.Combine(shelf, one.Name))).OfType<string>())
+                foreach (string damage in KnownDamage.Unusable(files, shelf, cluster.Backups).Values.Distinct())
                 {
                     Console.Out.WriteLine($"  DAMAGED, and left out: {damage}");
                     isWhole &= !parsed.GetValue(verify);

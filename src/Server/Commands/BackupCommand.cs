@@ -171,10 +171,11 @@ internal static class BackupCommand
 
             Guid? cluster = parsed.GetValue(ClusterOption.One) is { } said ? ShelfClusters.Read(files, shelf, []).Choose(new ClusterWish(said)).Uuid : null;
             bool areSeveral = all.Select(backup => backup.Manifest?.ClusterUuid).Distinct().Count(uuid => uuid is not null) > 1;
-            HashSet<string> pinned = BackupPin.In(files, shelf), damaged = KnownDamage.Unusable(files, shelf, all);
+            HashSet<string> pinned = BackupPin.In(files, shelf);
+            Dictionary<string, string> damaged = KnownDamage.Unusable(files, shelf, all);
             foreach (ShelvedBackup backup in all.Where(backup => cluster is null || backup.Manifest?.ClusterUuid == cluster))
             {
-                string notes = (pinned.Contains(backup.Name) ? ", pinned" : "") + (damaged.Contains(backup.Name) ? ", DAMAGED" : "");
+                string notes = (pinned.Contains(backup.Name) ? ", pinned" : "") + (damaged.ContainsKey(backup.Name) ? ", DAMAGED" : "");
                 Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) + notes : $"{backup.Name}  {backup.Problem}");
             }
 

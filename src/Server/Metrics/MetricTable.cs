@@ -131,9 +131,9 @@ internal static class MetricTable
         ]),
         ("Backups",
         [
-            Gauge("pico_backups", None, "Backups of this cluster in instance.backup_dir; shown by the home replicaset's primary"),
+            Gauge("pico_backups", None, "Usable backups of this cluster in instance.backup_dir; shown by the home replicaset's primary"),
             Gauge("pico_backup_dir_readable", None, "0 when instance.backup_dir cannot be read, or does not answer; shown by the home replicaset's primary"),
-            Gauge("pico_backup_age_seconds", None, "Age of the newest backup of this cluster; absent when there is none"),
+            Gauge("pico_backup_age_seconds", None, "Age of the newest usable backup of this cluster; absent when there is none"),
             Gauge("pico_backup_size_bytes", None, "Size of the newest backup of this cluster; absent when there is none"),
             Gauge("pico_backup_proved_age_seconds", None, "Age of the newest backup that passed a test restore; absent when there is none"),
             Gauge("pico_backup_overdue_seconds", None, "How long the scheduled backup has been overdue; alert when this exceeds the usual duration of a backup"),

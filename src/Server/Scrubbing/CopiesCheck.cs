@@ -64,15 +64,22 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
     {
         IFileSystem files = here.ReachableAt(sql.Parameter("backup_rate")?.AsInt ?? 0, cancel);
         var copy = new BackupCopy(files, [here.Config.BackupDirs[0]], target, _ => grown.Add(target), cancel) { AddsParity = HasParity };
-        BackupManifest[] own = [.. Own(copy.Backups())];
+        ShelvedBackup[] sources = [.. copy.Backups()];
+        BackupManifest[] own = [.. Own(sources)];
         if (own.Length == 0)
         {
             return;
         }
 
+        // The target's prune judges its copies by its own records.
+        IReadOnlyList<ShelvedBackup> copies = BackupShelf.List(files, target);
+        HashSet<string> damaged =
+        [
+            .. KnownDamage.Unusable(files, here.Config.BackupDirs[0], sources).Keys.Except(Own(copies).Select(one => one.Name)),
+            .. KnownDamage.Unusable(files, target, copies).Keys,
+        ];
         HashSet<string> kept = rule.Choose(
-            own.UnionBy(Own(BackupShelf.List(files, target)), one => one.Name), BackupPin.In(files, target), here.Time.GetUtcNow(),
-            damaged: KnownDamage.Unusable(files, here.Config.BackupDirs[0], copy.Backups())).Kept;
+            own.UnionBy(Own(copies), one => one.Name), BackupPin.In(files, target), here.Time.GetUtcNow(), damaged: damaged).Kept;
         string[] damage =
         [
             .. from backup in own

@@ -85,7 +85,7 @@ internal static class OutdatedRules
         };
 
         if (plan.Bound.AllAccesses.Any(access => HasChanged(access.Relation))
-            || (plan.Guarded is not null && !now.StoredRoutines.HasFunctionsOf(old.StoredRoutines)))
+            || (plan.Guarded is not null && !now.StoredRoutines.HasFunctionsOf(old)))
         {
             throw Changed();
         }

@@ -43,9 +43,11 @@ internal sealed class StoredRoutines
             ? former
             : new StoredRoutines(rows, [.. rows.Values.Select(one => one.Routine)]);
 
-    /// <summary>True when no function of an earlier moment has been changed or dropped.</summary>
-    public bool HasFunctionsOf(StoredRoutines earlier) => ReferenceEquals(this, earlier)
-        || earlier.rows.All(row => row.Value.Routine is StoredTrigger || Unchanged(row.Key, row.Value.Tuple) is not null);
+    /// <summary>True when no lasting function of an earlier catalog has been changed or dropped.</summary>
+    public bool HasFunctionsOf(CatalogSnapshot earlier) => ReferenceEquals(this, earlier.StoredRoutines)
+        || earlier.StoredRoutines.rows.All(row => row.Value.Routine is not StoredFunction function
+            || earlier.Namespaces.FindSchema(function.SchemaOid) is { IsTemporary: true }
+            || Unchanged(row.Key, row.Value.Tuple) is not null);
 
     /// <summary>What was loaded from the same row; null when the row is new or has changed.</summary>
     public (byte[] Tuple, object Routine)? Unchanged(string key, ReadOnlySpan<byte> tuple) =>
