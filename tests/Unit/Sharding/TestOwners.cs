@@ -233,7 +233,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets) => CallAsync("scan", () => branch.FindAsync(table, buckets));
 
-    public ValueTask<BranchRows> TakeAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys) => CallAsync("write", () => branch.TakeAsync(spaceId, primaryKeys));
+    public ValueTask<BranchRows> TakeAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys) =>
+        CallAsync(primaryKeys.IsEmpty ? "confirm" : "write", () => branch.TakeAsync(spaceId, primaryKeys));
 
     public ValueTask<BranchSample> SampleAsync(uint spaceId, int count) => CallAsync("sample", () => branch.SampleAsync(spaceId, count));
 
