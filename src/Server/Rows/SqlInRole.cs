@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.PgWire;
@@ -7,7 +8,16 @@ using Picodata.Sql;
 namespace Picodata.Server;
 
 /// <summary>A SQL engine, and what is there as long as it is: disposed of behind its sessions.</summary>
-internal sealed record EngineInRole(SqlEngine Sql, IAsyncDisposable? Beside = null);
+internal sealed record EngineInRole(SqlEngine Sql, IAsyncDisposable? Beside = null) : IAsyncDisposable
+{
+    public bool OnlyReads { get; init; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Sql.DisposeAsync();
+        await (Beside?.DisposeAsync() ?? ValueTask.CompletedTask);
+    }
+}
 
 /// <summary>
 /// Runs the SQL engine that fits the instance's role: a primary's writes, a replica's only reads. Thread-safe.
@@ -17,6 +27,7 @@ internal sealed record EngineInRole(SqlEngine Sql, IAsyncDisposable? Beside = nu
 /// 3. Following and closing come one after the other, and the role is read in between: no engine begins on data that are being given up. Who closes waits for no engine that is
 ///    still being opened.
 /// 4. A deposed primary leads again only when its old engine has ended. That engine's memory lacks what the other primary has done.
+/// 5. An engine is shown only while it accepts sessions. Connections wait until it is shown, and would be refused if they came earlier.
 /// </summary>
 /// <param name="open">Opens an engine on the present database; true: one that only reads.</param>
 internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, CancellationToken, Task<EngineInRole>> open, ILogger log)
@@ -25,26 +36,28 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     private volatile CancellationTokenSource? opening;
     private int closers;
     private volatile EngineInRole? engine;
-    private volatile bool onlyReads;
+
+    /// <summary>The engine that is told of changes of the catalog. That begins before it is shown.</summary>
+    private volatile SqlEngine? refreshed;
     private Task leaving = Task.CompletedTask;
 
     /// <summary>Not null from the opening of a primary's engine until its end.</summary>
     private volatile TaskCompletionSource? primary;
 
     /// <summary>Doors whose sessions end with the engine; added when they are made.</summary>
-    public List<PgConnectionService> Doors { get; } = [];
+    public ConcurrentBag<PgConnectionService> Doors { get; } = [];
 
     /// <summary>Is called with each new engine, before it gets sessions.</summary>
     public Action<SqlEngine>? Opened { get; set; }
 
     /// <summary>Sessions of a primary run here.</summary>
-    public bool IsOpen => engine is not null && !onlyReads;
+    public bool IsOpen => engine is { OnlyReads: false };
 
     /// <summary>Sessions that write run here: this is the home's primary, and the cluster is not a standby.</summary>
     public bool Writes => Beside is Coordination;
 
     /// <summary>Sessions of a replica run here, and no others.</summary>
-    public bool IsStandby => engine is not null && onlyReads;
+    public bool IsStandby => engine is { OnlyReads: true };
 
     /// <summary>Runs parts of statements that another instance coordinates; null while there is no engine.</summary>
     public IFragments? Fragments => engine?.Sql;
@@ -135,7 +148,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     }
 
     /// <summary>Somebody else than a session has changed the catalog.</summary>
-    public void Refresh() => engine?.Sql.Refresh();
+    public void Refresh() => refreshed?.Refresh();
 
     private async Task FollowAsync(ReplicationRole role, CancellationToken cancel)
     {
@@ -154,11 +167,10 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             return;
         }
 
-        onlyReads = !isPrimary;
-        await OpenAsync(cancel);
+        await OpenAsync(onlyReads: !isPrimary, cancel);
     }
 
-    private async Task OpenAsync(CancellationToken cancel)
+    private async Task OpenAsync(bool onlyReads, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         opening = limit;
@@ -167,10 +179,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
         {
             if (Volatile.Read(ref closers) == 0)
             {
-                engine = await open(onlyReads, limit.Token);
-                Refresh(); // A call while the engine opened had no effect.
-                Opened?.Invoke(engine.Sql);
-                sessions.Serve(engine.Sql, isReplica: onlyReads);
+                await ShowAsync(await open(onlyReads, limit.Token) with { OnlyReads = onlyReads });
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -189,6 +198,25 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
                 NotePrimaryEnded();
             }
         }
+    }
+
+    private async Task ShowAsync(EngineInRole opened)
+    {
+        try
+        {
+            refreshed = opened.Sql;
+            Refresh(); // A call while the engine opened had no effect.
+            Opened?.Invoke(opened.Sql);
+        }
+        catch
+        {
+            refreshed = null;
+            await opened.DisposeAsync();
+            throw;
+        }
+
+        sessions.Serve(opened.Sql, isReplica: opened.OnlyReads);
+        engine = opened;
     }
 
     private void GiveUpOpening()
@@ -210,17 +238,11 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             return;
         }
 
-        bool isPrimary = !onlyReads;
+        (engine, refreshed) = (null, null);
         sessions.Stop();
-        engine = null;
         await Task.WhenAll(Doors.Select(door => door.EndSessionsAsync(reason)));
-        await closing.Sql.DisposeAsync();
-        if (closing.Beside is { } beside)
-        {
-            await beside.DisposeAsync();
-        }
-
-        if (isPrimary)
+        await closing.DisposeAsync();
+        if (!closing.OnlyReads)
         {
             NotePrimaryEnded();
         }

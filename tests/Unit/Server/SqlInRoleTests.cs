@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Picodata.Unit.Server;
 
-/// <summary>Rules 3 and 4 of <see cref="SqlInRole"/>.</summary>
+/// <summary>Rules 3 to 5 of <see cref="SqlInRole"/>.</summary>
 public sealed class SqlInRoleTests
 {
     [Fact]
@@ -62,6 +62,46 @@ public sealed class SqlInRoleTests
         await Task.WhenAll(sql.WaitForPrimaryToEndAsync(CancellationToken.None), opening).WaitAsync(TimeSpan.FromSeconds(30));
 
         Assert.False(sql.IsOpen);
+    }
+
+    [Theory]
+    [InlineData(ReplicationRole.Primary)]
+    [InlineData(ReplicationRole.Following)]
+    public async Task An_engine_is_not_shown_before_it_accepts_sessions(ReplicationRole role)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync();
+        var sessions = new SwitchedEngine();
+        var sql = new SqlInRole(sessions, (_, _) => Task.FromResult(new EngineInRole(bench.Engine)), NullLogger.Instance);
+        bool? wasShown = null;
+        sql.Opened = _ => wasShown = sql.IsOpen || sql.IsStandby || sql.Direct is not null || sql.Fragments is not null;
+
+        await sql.FollowAsync(() => role, CancellationToken.None);
+
+        Assert.False(wasShown);
+        Assert.True(sql.IsOpen || sql.IsStandby);
+        Assert.Same(bench.Engine, sessions.Current);
+    }
+
+    [Fact]
+    public async Task An_engine_whose_first_check_fails_is_ended_and_opened_again()
+    {
+        await using SqlBench first = await SqlBench.OpenAsync(), second = await SqlBench.OpenAsync();
+        var beside = new SlowToEnd();
+        beside.MayEnd.SetResult();
+        var engines = new Queue<EngineInRole>([new(first.Engine, beside), new(second.Engine)]);
+        var sessions = new SwitchedEngine();
+        var sql = new SqlInRole(sessions, (_, _) => Task.FromResult(engines.Dequeue()), NullLogger.Instance)
+        {
+            Opened = _ => throw new IOException("the disk fails"),
+        };
+
+        await sql.FollowAsync(() => ReplicationRole.Primary, CancellationToken.None);
+        Assert.False(sql.IsOpen);
+        Assert.True(beside.Began.Task.IsCompleted);
+
+        sql.Opened = null;
+        await sql.FollowAsync(() => ReplicationRole.Primary, CancellationToken.None);
+        Assert.Same(second.Engine, sessions.Current);
     }
 
     private sealed class SlowToEnd : IAsyncDisposable
