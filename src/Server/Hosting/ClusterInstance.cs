@@ -190,9 +190,12 @@ internal sealed class ClusterInstance : IAsyncDisposable
         shredding.Begin();
         Database? existing = await entry.OpenExistingAsync(stop);
         await OpenPortAsync(stop);
+
+        // The web UI admits users as soon as the instance knows its cluster.
+        IntegrityControl? integrity = BeginIntegrityControl();
         string reason = await entry.EnterAsync(existing, stop);
         news.TellEntry(reason);
-        BeginIntegrityControl();
+        new SealService(here, member, sql, () => news.Of(rows.Data!.Database), () => integrity?.SealedBy).Serve();
         Serve();
         Begin("client memory", cancel => new MemoryReturn(here.ClientMemory).RunAsync(here.Time, cancel));
         Begin("heartbeats", member.Heartbeats.RunAsync);
@@ -374,7 +377,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         }
     }
 
-    private void BeginIntegrityControl()
+    private IntegrityControl? BeginIntegrityControl()
     {
         IntegrityControl? control = here.Config.IntegrityDir is { } directory
             ? new(here, directory, sql, () => member.IsHome || rows.Data?.Database.GlobalPosition() is not null)
@@ -386,7 +389,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             Begin("integrity", control.RunAsync);
         }
 
-        new SealService(here, member, sql, () => news.Of(rows.Data!.Database), () => control?.SealedBy).Serve();
+        return control;
     }
 
     /// <summary>What others may ask of this instance.</summary>

@@ -129,24 +129,27 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
         };
         var environment = new CatalogEnvironment(here.Files.Disk, here.Network, here.Time, here.Chance, here.Loggers, Directory, images);
         // peers may call while it starts: what it serves is added behind it, and refused until then
-        catalog = await ReplicatedCatalog.StartAsync(options, environment, stop);
+        ReplicatedCatalog started = await ReplicatedCatalog.StartAsync(options, environment, stop);
         foreach (string procedure in ReplicatedCatalog.Procedures)
         {
-            here.Services.Add(procedure, (arguments, cancel) => catalog.CallAsync(procedure, arguments, cancel));
+            here.Services.Add(procedure, (arguments, cancel) => started.CallAsync(procedure, arguments, cancel));
         }
 
         foreach (string service in ReplicatedCatalog.Services)
         {
-            here.Services.AddService(service, (opening, stream, cancel) => catalog.ServeAsync(service, opening, stream, cancel));
+            here.Services.AddService(service, (opening, stream, cancel) => started.ServeAsync(service, opening, stream, cancel));
         }
 
         ledger = new LeaseLedger(Timings, here.Time);
-        desk = new HeartbeatDesk(catalog, ledger, here.Time);
+        desk = new HeartbeatDesk(started, ledger, here.Time);
         var network = new ShortcutNetwork(here.Network, here.Config.IprotoAdvertise, here.Services, here.Ending);
-        heartbeats = new HeartbeatClient(catalog, network, report, Lease, Timings, here.Time, here.Chance, here.Log)
+        heartbeats = new HeartbeatClient(started, network, report, Lease, Timings, here.Time, here.Chance, here.Log)
         {
             LeaseBegan = leaseBegan,
         };
+
+        // This comes last, because other threads take an open catalog as the sign that all these parts exist.
+        catalog = started;
     }
 
     /// <summary>The leader gives this process its incarnation; from then on it is Online.</summary>
