@@ -237,7 +237,6 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         await deadline.DisposeAsync().ConfigureAwait(false);
         service.LoggedIn(this, _session!.ProcessId);
         using CancellationTokenRegistration closing = WatchClient();
-        await _writer.FlushAsync().ConfigureAwait(false);
 
         // An instance that gets notes has tried the direct way itself.
         using HomeClient? own = direct is null || _notes is not null || _session.Handover is null

@@ -65,7 +65,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         bool wasWaiting = false;
         session.Enter();
         reader.Memory = writer.Memory = session.Memory;
+
+        // The first note leaves with the end of the log-in. The client's first statement would otherwise overtake it, and not be direct.
         BeginRest();
+        await writer.FlushAsync().ConfigureAwait(false);
         while (true)
         {
             if (MayBeDirect)

@@ -55,6 +55,18 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         }
     }
 
+    [Fact]
+    public async Task The_first_statement_of_a_connection_is_counted()
+    {
+        double before = await cluster.CountAtHomeAsync("home_table") + await cluster.CountAtHomeAsync("repeated");
+        for (int i = 0; i < 30; i++)
+        {
+            await cluster.Processes["i2"].ScalarAsync("SELECT count(*) FROM pg_class");
+        }
+
+        Assert.Equal(before + 30, await cluster.CountAtHomeAsync("home_table") + await cluster.CountAtHomeAsync("repeated"));
+    }
+
     [Theory]
     [InlineData("SELECT n FROM {t} JOIN g_{t} USING (id) WHERE id = {key}", null)]
     [InlineData("SELECT count(*) FROM pg_class", null)]
