@@ -117,6 +117,13 @@ internal sealed class BranchFrames
             else
                 body.WriteString(text.Length > LongestText ? text[..LongestText] : text);
         }
+
+        // Release 0.2.0 neither sends nor reads this field.
+        if (failure.DuplicateRow is { Length: <= LongestText } row)
+        {
+            body.WriteBinary(row);
+        }
+
         return SendAsync(cancel);
     }
 
@@ -148,7 +155,12 @@ internal sealed class BranchFrames
         if (Kind != BranchCall.Failed)
             throw new InvalidDataException($"unexpected frame {Kind} of {Body.Length} bytes");
         string? Text(ref MsgPackReader from) => from.TryReadNil() ? null : from.ReadString();
-        throw new DbException(Text(ref body)!, Text(ref body)!, Text(ref body), Text(ref body)) { TableName = Text(ref body), ConstraintName = Text(ref body) };
+        throw new DbException(Text(ref body)!, Text(ref body)!, Text(ref body), Text(ref body))
+        {
+            TableName = Text(ref body),
+            ConstraintName = Text(ref body),
+            DuplicateRow = body.Position < Body.Length ? body.ReadBinary().ToArray() : null,
+        };
     }
 
     private void Close()

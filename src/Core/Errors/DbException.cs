@@ -56,6 +56,9 @@ public sealed class DbException : Exception
     /// <summary>Whether it depends only on the statement and its rows, so that every instance would raise it. Null: its code tells.</summary>
     public bool? IsOfRows { get; init; }
 
+    /// <summary>For a unique index that could not be built: the tuple of a row whose key is not unique. Clients never get it.</summary>
+    public byte[]? DuplicateRow { get; init; }
+
     /// <summary>Where it happened, field W of ErrorResponse (such as <c>COPY t, line 2</c>), or null.</summary>
     public string? Where { get; init; }
 }

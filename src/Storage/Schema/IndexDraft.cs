@@ -193,7 +193,7 @@ public sealed class IndexDraft : IDisposable
             byte* data = RowArena.Data(row);
             if (key.IsUnique && !key.HasNull(data) && tree.Find(key.ProbeRow(data, key.Own)) != 0)
             {
-                throw SpaceAlteration.Duplicate(space, index.Def);
+                throw SpaceAlteration.Duplicate(space, index.Def, row);
             }
 
             tree.Insert(row);

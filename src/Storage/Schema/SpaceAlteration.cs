@@ -94,16 +94,18 @@ internal sealed class SpaceAlteration(RowArena arena, NodeVersions versions)
         (nint first, _) = index.Tree!.Build(rows);
         if (first != 0)
         {
-            throw Duplicate(space, index.Def);
+            throw Duplicate(space, index.Def, first);
         }
     }
 
     /// <summary>23505 for a new index.</summary>
-    public static DbException Duplicate(Space space, IndexDef index) =>
+    /// <param name="row">One of the rows with the same key.</param>
+    public static DbException Duplicate(Space space, IndexDef index, nint row) =>
         new(SqlStates.UniqueViolation, $"could not create unique index \"{index.Name}\"", detail: "two rows have the same key")
         {
             TableName = space.Def.Name,
             ConstraintName = index.Name,
+            DuplicateRow = RowArena.Span(row).ToArray(),
         };
 
     /// <summary>The same version with empty trees for all indexes that can be held and have none yet (end of recovery).</summary>

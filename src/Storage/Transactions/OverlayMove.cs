@@ -51,16 +51,17 @@ internal readonly unsafe struct OverlayMove(RowArena arena, NodeVersions version
                 if (after.Indexes[i] is { Tree: { } tree, Key: { IsUnique: true } key } index && !key.HasNull(data)
                     && tree.Find(key.ProbeRow(data, key.Own)) is not 0 and var committed && moved.Latest(RowArena.Data(committed)) == 0)
                 {
-                    throw Conflict(after, moved, index.Def);
+                    throw Conflict(after, moved, index.Def, committed);
                 }
             }
         }
     }
 
-    private DbException Conflict(Space after, SpaceOverlay moved, IndexDef index)
+    private DbException Conflict(Space after, SpaceOverlay moved, IndexDef index, nint row)
     {
+        DbException duplicate = SpaceAlteration.Duplicate(after, index, row);
         moved.Free(arena);
-        return SpaceAlteration.Duplicate(after, index);
+        return duplicate;
     }
 
     private void MoveRow(Space after, SpaceOverlay moved, nint row, bool isNewOrder)
@@ -76,7 +77,7 @@ internal readonly unsafe struct OverlayMove(RowArena arena, NodeVersions version
 
         if (taken is not null)
         {
-            throw Conflict(after, moved, taken);
+            throw Conflict(after, moved, taken, row);
         }
 
         moved.Put(row);

@@ -207,7 +207,7 @@ internal sealed partial class AlterTable
             WriteRowsAnew(tuple => tuple.ToArray());
         }
 
-        context.PutIndex(table.SpaceId, 0, index, true, parts, table.Columns);
+        DuplicateKey.NameIn(context, table, parts, null, () => context.PutIndex(table.SpaceId, 0, index, true, parts, table.Columns));
         if (follows)
         {
             context.PutPicoTable(table.SpaceId, table.Name, old with { Columns = ordinals }, table.Columns, table.Owner, table.IsUnlogged);

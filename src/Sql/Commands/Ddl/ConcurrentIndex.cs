@@ -53,10 +53,16 @@ internal sealed class ConcurrentIndex(CreateIndexStatement statement, bool isOwn
         context.CheckFree(name);
         (List<ColumnDef> columns, List<IndexPart> parts) = KeyFields.Lay(context.Catalog, table, definition, expressions, usesSpare: false);
         bool nullsAreEqual = statement.Clauses is { NullsAreEqual: true };
-        BuildDraft(SpaceRows.Index(
-            table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null));
-        DraftElsewhere(context, table);
-        CatchUp(context);
+        ReadOnlyMemory<byte> row = SpaceRows.Index(
+            table.SpaceId, table.NextIndexId, name, statement.IsUnique, parts, columns, nullsAreEqual, definition.Predicate is not null);
+
+        // The draft of a computed index has no keys yet, and so no duplicates.
+        DuplicateKey.NameIn(context, table, parts, definition, () =>
+        {
+            BuildDraft(row);
+            DraftElsewhere(context, table);
+            CatchUp(context);
+        });
 
         TableLockMode mode = definition.IsComputed || table.IsInTree ? TableLockMode.Exclusive : TableLockMode.ShareWrite;
         firstLock.Take(context, LockedFor(context, table), mode);

@@ -219,8 +219,12 @@ internal static class IndexDdl
         }
 
         uint id = table.NextIndexId;
-        context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true }, definition?.Predicate is not null);
-        spread?.Transaction.TryDefinition(table.Spread!);
+        DuplicateKey.NameIn(context, table, parts, definition, () =>
+        {
+            bool nullsAreEqual = clauses is { NullsAreEqual: true };
+            context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, nullsAreEqual, definition?.Predicate is not null);
+            spread?.Transaction.TryDefinition(table.Spread!);
+        });
         if (options.Deferral != Deferral.None)
         {
             // the unique index has checked the rows that are there
