@@ -56,9 +56,9 @@ internal sealed class ObjectPlan
             Want(one);
         }
 
-        foreach (CatalogObject stray in roots.Strays)
+        foreach ((CatalogObject stray, TableDef root) in roots.Strays)
         {
-            report.LeaveOut(stray, "its rows belong to a partitioned table that is not restored");
+            report.LeaveOut(stray, $"it is restored only with {root.StoredName}; {RestoreRoots.PartitionAdvice}");
         }
 
         AddDependents([.. wishes.Where(root => root.Value.From == root.Value.To).Select(root => root.Key)]);

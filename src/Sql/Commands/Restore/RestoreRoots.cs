@@ -5,6 +5,10 @@ namespace Picodata.Sql.Commands;
 /// <summary>The objects that a request names, with those that belong to them.</summary>
 internal sealed class RestoreRoots
 {
+    public const string PartitionAdvice =
+        "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it. "
+        + "For a dropped partition, give --before-transaction with the LSN of its DROP";
+
     private readonly Dictionary<uint, (CatalogObject Object, ObjectWish Wish)> roots = [];
     private readonly Dictionary<uint, CatalogObject> wholes;
 
@@ -52,8 +56,9 @@ internal sealed class RestoreRoots
         All.Where(root => root.Object.Definition is TableDef).Select(root => ((TableDef)root.Object.Definition!, root.Wish));
 
     /// <summary>Partitions in a named schema whose topmost table is not restored.</summary>
-    public IEnumerable<CatalogObject> Strays =>
-        wholes.Values.Where(one => one.Kind == CatalogKind.Partition && Has(one.Schema!.Oid) && !Has(one.Oid));
+    public IEnumerable<(CatalogObject Partition, TableDef Root)> Strays =>
+        wholes.Values.Where(one => one.Kind == CatalogKind.Partition && Has(one.Schema!.Oid) && !Has(one.Oid))
+            .Select(one => (one, RootOf(one)));
 
     public bool Has(uint oid) => roots.ContainsKey(oid);
 
@@ -73,13 +78,11 @@ internal sealed class RestoreRoots
     private void Add(CatalogObject one, ObjectWish wish)
     {
         StackGuard.Check();
-        if (one.Kind == CatalogKind.Partition && Past.Catalog.PartitionOf((TableDef)one.Definition!)!.Root.Table is var top
-            && !Has(top.Oid))
+        if (one.Kind == CatalogKind.Partition && RootOf(one) is var top && !Has(top.Oid))
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and is restored only with {top.StoredName}",
-                hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it. "
-                    + "For a dropped partition, give --before-transaction with the LSN of its DROP");
+                hint: PartitionAdvice);
         }
 
         if (!roots.TryAdd(one.Oid, (one, wish)))
@@ -96,11 +99,16 @@ internal sealed class RestoreRoots
     private IEnumerable<CatalogObject> MembersOf(CatalogObject one) => one.Definition switch
     {
         DatabaseDef => wholes.Values.Where(other => other.Definition is SchemaDef schema && schema.Database == one.Oid),
-        SchemaDef => wholes.Values.Where(other => other.Schema?.Oid == one.Oid && other.Kind != CatalogKind.Partition),
+        SchemaDef => wholes.Values.Where(other => other.Schema?.Oid == one.Oid && !GoesWithItsRoot(other)),
         TableDef table =>
             (Past.Catalog.PartitionOf(table)?.Children ?? []).Select(child => wholes[child.Table.Oid]).Concat(Sequences[one.Oid]),
         _ => [],
     };
+
+    private bool GoesWithItsRoot(CatalogObject one) =>
+        (one.Definition is SequenceDef sequence ? Find(sequence.OwnerTableOid) : one)?.Kind == CatalogKind.Partition;
+
+    private TableDef RootOf(CatalogObject partition) => Past.Catalog.PartitionOf((TableDef)partition.Definition!)!.Root.Table;
 
     /// <summary>By the oids of the tables that own them.</summary>
     private ILookup<uint, CatalogObject> Sequences =>

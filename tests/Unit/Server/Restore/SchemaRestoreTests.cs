@@ -155,6 +155,22 @@ public sealed class SchemaRestoreTests
     }
 
     [Fact]
+    public async Task A_partition_of_a_table_in_another_schema_is_left_out_with_its_sequences()
+    {
+        await using ObjectBench cluster = await OpenAsync("""
+            CREATE TABLE events (id int, kind int, PRIMARY KEY (id, kind)) PARTITION BY LIST (kind);
+            CREATE SCHEMA old; CREATE TABLE old.first (id serial, kind int NOT NULL);
+            ALTER TABLE events ATTACH PARTITION old.first FOR VALUES IN (1)
+            """);
+        await cluster.RunAsync("DROP SCHEMA old CASCADE");
+
+        string line = Assert.Single((await cluster.RestoreAsync(Schema("old"))).LeftOut);
+
+        Assert.Contains("old.first: it is restored only with events; restore that table with --table", line, StringComparison.Ordinal);
+        Assert.Null(await cluster.StateAsync("DROP SCHEMA old"));
+    }
+
+    [Fact]
     public async Task A_copy_of_a_schema_does_not_touch_the_original()
     {
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
