@@ -136,6 +136,15 @@ public static class EditRules
             throw new DbException(SqlStates.InvalidParameterValue, $"invalid value for 'replication_factor': value must be between 1 and {ReplicationFactorMax}");
         }
 
+        int minInSync = model.OptionsOf(was.Name).MinInSync;
+        if (wanted.ReplicationFactor < Math.Min(was.ReplicationFactor, minInSync))
+        {
+            throw new DbException(
+                SqlStates.InvalidParameterValue,
+                $"invalid value for 'replication_factor': tier '{was.Name}' needs {minInSync} members in sync for a write",
+                hint: $"run ALTER SYSTEM SET min_in_sync = {wanted.ReplicationFactor} FOR TIER \"{was.Name}\" first");
+        }
+
         if (was.ReplicationFactor != wanted.ReplicationFactor && model.NumberProperty(FirstFactorKey(was.Name)) is null)
         {
             rows.PutProperty(FirstFactorKey(was.Name), (long)was.ReplicationFactor);

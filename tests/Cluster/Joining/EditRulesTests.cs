@@ -53,6 +53,20 @@ public sealed class EditRulesTests
     }
 
     [Fact]
+    public void The_replication_factor_does_not_go_below_the_members_that_a_write_needs()
+    {
+        ProposalBuilder? Lower() => EditRules.Decide(
+            builder.Model, CatalogTables.Tier, [new RowEdit(RowCodec.Encode(Tier), RowCodec.Encode(Tier with { ReplicationFactor = 1 }))]);
+        builder.Apply(EditRules.RequireInSync(builder.Model, ["default"], 2));
+
+        Assert.Equal("run ALTER SYSTEM SET min_in_sync = 1 FOR TIER \"default\" first", Assert.Throws<DbException>(Lower).Hint);
+
+        builder.Apply(EditRules.RequireInSync(builder.Model, ["default"], 1));
+        builder.Apply(Lower()!);
+        Assert.Equal(1, Tier.ReplicationFactor);
+    }
+
+    [Fact]
     public void A_row_that_was_changed_since_it_was_read_is_not_written_over()
     {
         ReplicasetRow old = First;
