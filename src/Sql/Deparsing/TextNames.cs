@@ -54,6 +54,14 @@ internal sealed class TextNames
     /// <summary>All names, but those of common tables.</summary>
     public static IEnumerable<TextName> In(string text) => Find(text).places.Select(place => place.Name);
 
+    /// <summary>The same for a statement that is parsed already.</summary>
+    public static IEnumerable<TextName> In(Statement statement)
+    {
+        var names = new TextNames();
+        names.Visit(statement, []);
+        return names.places.Select(place => place.Name);
+    }
+
     /// <summary>The text with other names.</summary>
     public static string Exchange(string text, Func<TextName, TextName> change)
     {

@@ -16,7 +16,7 @@ internal static class RoutineRows
 
     private const uint OfTypes = 1247, OfFunctions = 1255, OfRelations = 1259, OfSchemas = 2615, OfTriggers = 2620, SqlLanguage = 14;
 
-    private const uint Internal = 12, OfConstraints = 2606;
+    private const uint Internal = 12;
 
     /// <summary>Adds to the rows that others have given.</summary>
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
@@ -194,9 +194,7 @@ internal static class RoutineRows
 
             if (function.HasStandardBody && scan.Session.Evaluation is { } reader)
             {
-                (List<uint> relations, List<uint> functions, List<uint> keys) = Definitions.NamedInBody(function, scan.Catalog, reader);
-                foreach ((uint kind, uint oid) in relations.Select(one => (OfRelations, one))
-                    .Concat(functions.Select(one => (OfFunctions, one))).Concat(keys.Select(one => (OfConstraints, one))).Distinct())
+                foreach ((uint kind, uint oid) in BodyDependencies.Of(function, scan.Catalog, reader))
                 {
                     yield return Row(OfFunctions, function.Oid, kind, oid, "n");
                 }

@@ -37,13 +37,11 @@ internal static class TextDependencies
             Row(scan, Types, CompositeType.RowArrayOid(oid), Types, CatalogOids.RowType(oid), "i").Done(),
         });
 
-    /// <summary>A name stands for all its overloads, so a default may seem to call its own function.</summary>
     private static IEnumerable<Datum[]> OfParameters(SystemScan scan) =>
         from function in scan.Catalog.StoredFunctions
         from text in function.Parameters.Select(parameter => parameter.Default).OfType<string>()
-        from needed in TextNames.In(text).SelectMany(name => Meant(scan.Catalog.OfTexts, name)).Distinct()
-        where needed != (Functions, function.Oid)
-        select Row(scan, Functions, function.Oid, needed.Catalog, needed.Oid, "n").Done();
+        from row in Named(scan, Functions, function.Oid, text)
+        select row;
 
     private static IEnumerable<Datum[]> OfViews(SystemScan scan) =>
         scan.Catalog.StoredQueries.SelectMany(view => Named(scan, Rules, view.Oid, view.Text).Concat(GroupingKeys(scan, view))
@@ -89,9 +87,10 @@ internal static class TextDependencies
         UserTypeRows.Checks(scan.Catalog).SelectMany(one => Named(scan, Constraints, one.Oid, one.Check.Text))
             .Concat(scan.Catalog.UserTypes.Where(type => type.Row.DefaultText is not null).SelectMany(type => Named(scan, Types, type.Type.Oid, type.Row.DefaultText!)));
 
-    /// <summary>A row for each object of a user that the text names. A function's name counts for all of its overloads.</summary>
+    /// <summary>A row for each other object of a user that the text names. A function's name counts for all of its overloads.</summary>
     private static IEnumerable<Datum[]> Named(SystemScan scan, uint catalog, uint oid, string text) =>
-        TextNames.In(text).Distinct().SelectMany(name => Meant(scan.Catalog.OfTexts, name)).Distinct().Select(needed => Row(scan, catalog, oid, needed.Catalog, needed.Oid, "n").Done());
+        TextNames.In(text).Distinct().SelectMany(name => Meant(scan.Catalog.OfTexts, name)).Distinct()
+            .Where(needed => needed != (catalog, oid)).Select(needed => Row(scan, catalog, oid, needed.Catalog, needed.Oid, "n").Done());
 
     private static IEnumerable<(uint Catalog, uint Oid)> Meant(CatalogSnapshot texts, TextName name) => (TextNames.Resolve(texts, name), name.Kind) switch
     {

@@ -115,6 +115,11 @@ create function b_unnamed(int, pair) returns text return $1 + ($2).n;
 create procedure b_writes(a int, w text) begin atomic insert into log values (a, 'w'); insert into log as l (id, n) values (1, 2), (3, default) on conflict (id) do update set n = excluded.n + l.n where l.n > 0 returning id; insert into log select id + 10 from visit on conflict do nothing; insert into log default values; update log set word = w, (id, n) = (log.id, 1) from visit v where v.id = log.id; update log l set n = default; with gone as (delete from log l using visit where visit.id = l.id returning l.*) select count(*) from gone; end;
 select pg_get_functiondef(oid), pg_get_function_sqlbody(oid), pg_get_function_arguments(oid), pg_get_function_arg_default(oid, 2) from pg_proc where pronamespace = 'shown'::regnamespace and prosqlbody is not null order by proname;
 select distinct objid::regproc::text, refobjid::regclass::text from pg_depend where classid = 'pg_proc'::regclass and refclassid = 'pg_class'::regclass and objid::regproc::text like 'b\_w%' order by 1, 2;
+create sequence b_numbers;
+create operator #+# (leftarg = int, rightarg = int, function = b_block);
+create table b_keyed (id int primary key, word text);
+create function b_needs() returns bigint begin atomic select word from b_keyed group by id; insert into b_keyed values (1) on conflict on constraint b_keyed_pkey do nothing; select nextval('b_numbers') + (1 #+# 2); end;
+select coalesce((select relname from pg_class where oid = refobjid and refclassid = 'pg_class'::regclass), (select oprname from pg_operator where oid = refobjid and refclassid = 'pg_operator'::regclass), (select conname from pg_constraint where oid = refobjid)) from pg_depend where classid = 'pg_proc'::regclass and objid = 'b_needs'::regproc and refclassid in ('pg_class'::regclass, 'pg_operator'::regclass, 'pg_constraint'::regclass) group by 1 order by 1;
 select parameter_name, parameter_default from information_schema.parameters where specific_schema = 'shown' and parameter_default is not null order by 1;
 
 -- indexes and checks

@@ -31,32 +31,8 @@ internal static class Definitions
                 ?? function.Body;
     }
 
-    /// <summary>The objects that a body names or relies on: pg_dump has to make them first. None when it does not bind.</summary>
-    public static (List<uint> Relations, List<uint> Functions, List<uint> Constraints) NamedInBody(
-        StoredFunction function, CatalogSnapshot catalog, EvaluationContext context)
-    {
-        List<uint> relations = [], functions = [], constraints = [];
-        ExpressionText.Try(() =>
-        {
-            CatalogSnapshot near = NearFunction(function, catalog);
-            foreach (RoutineSql sql in function.Parsed.Statements)
-            {
-                Binder binder = SqlBodies.Bind(near, context, CalledFunction.Of(function, near, type => type), sql).Binder;
-                relations.AddRange(binder.Uses.Accesses.Where(access => access.Relation is TableDef { IsSystem: false } or ViewDef).Select(access => access.Relation.Oid));
-                functions.AddRange(binder.Uses.Called.Select(called => called.Oid).Where(oid => oid != function.Oid));
-                ILookup<bool, uint> arbiters =
-                    binder.Uses.Arbiters.ToLookup(one => ClientView.IsConstraint(one.Table, one.Index), one => one.Index.Oid);
-                relations.AddRange(arbiters[false]);
-                constraints.AddRange(
-                    arbiters[true].Concat(binder.Uses.GroupingKeys.Select(key => key.Oid)).Select(CatalogOids.IndexConstraint));
-            }
-
-            return null;
-        });
-        return (relations, functions, constraints);
-    }
-
-    private static CatalogSnapshot NearFunction(StoredFunction function, CatalogSnapshot catalog)
+    /// <summary>The catalog with a search path of the function's schema and public.</summary>
+    public static CatalogSnapshot NearFunction(StoredFunction function, CatalogSnapshot catalog)
     {
         SchemaDef?[] own = [catalog.FindSchema(function.SchemaOid), catalog.FindSchema("public")];
         return catalog.Along(new SearchPath(catalog.Path.Database, [.. own.OfType<SchemaDef>()]));
