@@ -65,13 +65,22 @@ internal sealed class TriggerQueue(
     public async ValueTask FireDeferredAsync(bool isCommit)
     {
         RoutineCalls routines = await threads.Routines;
+
+        // A fired function may itself replace a function or drop a trigger, so a call holds only for the catalog that it was found in.
+        var found = new Dictionary<TriggerCall, (CatalogSnapshot Catalog, TriggerCall? Call)>();
         for (int i = 0; i < deferredTriggers.Count; i++)
         {
             (TriggerEvent cause, long stamp, long? firedAt) = deferredTriggers[i];
             if (firedAt is null && (isCommit || !IsDeferred(cause.Call.Trigger)))
             {
                 deferredTriggers[i] = (cause, stamp, transaction.Stamp);
-                if (CurrentCall(cause.Call) is { } call)
+                if (!found.TryGetValue(cause.Call, out (CatalogSnapshot Catalog, TriggerCall? Call) current)
+                    || current.Catalog != transaction.Catalog.Catalog)
+                {
+                    found[cause.Call] = current = (transaction.Catalog.Catalog, CurrentCall(cause.Call));
+                }
+
+                if (current.Call is { } call)
                 {
                     using OwnerRights.Scope rights = cause.Owner is { } owner
                         ? ownerRights.Assume(owner, transaction.Catalog, isMaintenance: false)
