@@ -323,8 +323,8 @@ internal sealed partial class DdlContext
     }
 
     /// <summary>A role by its name, CURRENT_USER or SESSION_USER; 42704.</summary>
-    public UserEntry Role(string name, int position) => name is "current_user" or "current_role" ? User
-        : Gate.Users.Get(name == "session_user" ? Evaluation.Session?.SessionUser ?? User.Name : name, position);
+    public UserEntry Role(string name, int position) =>
+        Gate.Users.Get(RoleWords.NameOf(name, User.Name, Evaluation.Session?.SessionUser ?? User.Name), position);
 
     // ---- ids and locks
 

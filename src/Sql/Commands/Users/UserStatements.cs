@@ -433,8 +433,8 @@ internal static class UserStatements
         : grant.Objects.GroupBy(name => context.FindObject(ObjectKind.Table, name).Class == AccessClass.Sequence ? ObjectKind.Sequence : ObjectKind.Table)
             .Select(names => grant with { Kind = names.Key, Objects = [.. names] });
 
-    private static UserEntry Grantee(UserStatementContext context, string name, int position = 0) => context.Users.Get(
-        name is "current_user" or "current_role" ? context.Actor : name == "session_user" ? context.SessionUser : name, position);
+    private static UserEntry Grantee(UserStatementContext context, string name, int position = 0) =>
+        context.Users.Get(RoleWords.NameOf(name, context.Actor, context.SessionUser), position);
 
     /// <summary>
     /// Where schemas exist by name only. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.

@@ -119,9 +119,8 @@ internal sealed class LargeObjectSession(IRoutineSession session, SessionTransac
     public void Change(LargeObjectStatement statement)
     {
         (UserCatalog users, uint actor) = (transaction.Users, identity.ActorId);
-        uint[] roles = [.. statement.Roles.Select(name => name is "current_user" or "current_role" ? actor
-            : name == "session_user" ? identity.Authorized.Id
-            : name != "public" ? users.Get(name, statement.Position).Id
+        uint[] roles = [.. statement.Roles.Select(name => name != "public"
+            ? users.Get(RoleWords.NameOf(name, identity.Actor.Name, identity.Authorized.Name), statement.Position).Id
             : statement.Change != LargeObjectChange.Owner ? UserCatalog.Public
             : throw new DbException(SqlStates.UndefinedObject, "role \"public\" does not exist", position: statement.Position))];
         if (statement.Change == LargeObjectChange.Owner && actor != UserCatalog.Admin && !users.IsMember(actor, roles[0]))
@@ -139,7 +138,7 @@ internal sealed class LargeObjectSession(IRoutineSession session, SessionTransac
             });
         }
 
-        transaction.MarkDdl([EventOf(statement, users.Find(actor)!.Name)], isShared: false);
+        transaction.MarkDdl([EventOf(statement, identity.Actor.Name)], isShared: false);
 
         uint[] Changed(IReadOnlyList<uint> held) =>
             [.. statement.Change == LargeObjectChange.Grant ? held.Union(roles) : held.Except(roles)];

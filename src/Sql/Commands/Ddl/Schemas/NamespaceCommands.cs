@@ -20,8 +20,7 @@ internal sealed class NamespaceCommands(
     /// </summary>
     public async ValueTask<string> CreateSchemaAsync(CreateSchemaStatement create, Func<Statement, ValueTask<UtilityResult>> run)
     {
-        string owner = create.Owner is null or "current_user" or "current_role" ? rights.Actor.Name
-            : create.Owner == "session_user" ? rights.Authorized.Name : create.Owner;
+        string owner = RoleWords.NameOf(create.Owner ?? "current_user", rights.Actor.Name, rights.Authorized.Name);
         string name = create.Name ?? owner;
         Statement[] elements = [.. create.Elements.Select(element => (Element: element, Rank: RankOf(element, name)))
             .OrderBy(one => one.Rank).Select(one => one.Element)];
@@ -107,7 +106,11 @@ internal sealed class NamespaceCommands(
         }
 
         await AwaitLeavingAsync(database).ConfigureAwait(false);
+        int told = notices.Count;
         await ddl.RunAsync(drop, tag, context => DatabaseDdl.Drop(context, drop.Name)).ConfigureAwait(false);
+
+        // All its objects go, so it is no news that one has taken another with it.
+        notices.Truncate(told);
 
         // A session that has connected in the meantime is ended after the commit.
         transaction.HasUserChanges = true;
