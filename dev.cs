@@ -14,7 +14,7 @@ string[] rest = args.Skip(1).ToArray();
 
 return verb switch
 {
-    "build" => Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo"),
+    "build" => Build("Picodata.slnx"),
     "test" => Test(rest),
     "golden" => Golden(rest),
     "compare" => Compare(rest),
@@ -55,7 +55,7 @@ int Help()
 int Cluster(string[] options)
 {
     int count = options.Length > 0 && int.TryParse(options[0], out int given) ? given : 3;
-    if (Run("dotnet", "build", "src/Server", "-c", "Release", "-v", "quiet", "--nologo") != 0)
+    if (Build("src/Server") != 0)
     {
         return 1;
     }
@@ -106,7 +106,7 @@ int Test(string[] options)
     string? turn = options is ["turn", var given] ? given : null;
     bool onlyLong = options.Contains("long"), all = onlyLong || options.Contains("all"), peers = options.Contains("ci") || turn is not null;
     string? name = turn is null ? options.FirstOrDefault(option => option is not ("all" or "long" or "ci")) : null;
-    if (Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo") != 0)
+    if (Build("Picodata.slnx") != 0)
     {
         return 1;
     }
@@ -263,7 +263,7 @@ string TestProgram(string project, string assembly) => Path.Combine(root, projec
 Outcome TestRun(string project, string assembly, List<string> filter, string kind)
 {
     string program = TestProgram(project, assembly);
-    if (!File.Exists(program) && Run("dotnet", "build", project, "-c", "Release", "-v", "quiet", "--nologo") != 0)
+    if (!File.Exists(program) && Build(project) != 0)
     {
         return new Outcome(1, 1, 0);
     }
@@ -318,6 +318,10 @@ Outcome TestRun(string project, string assembly, List<string> filter, string kin
 
     return outcome with { Failures = failures };
 }
+
+// The compiler needs about 40 % less processor time when the runtime does not profile it.
+int Build(string project) =>
+    Run("env", "DOTNET_TieredPGO=0", "dotnet", "build", project, "-c", "Release", "-v", "quiet", "--nologo");
 
 int Run(string program, params string[] arguments)
 {

@@ -192,6 +192,7 @@ public sealed partial class TidyTests
     {
         var start = new ProcessStartInfo("dotnet", ["format", Path.Combine(Root, "tests", "Format"), "--verify-no-changes"]) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1"; // nothing of it stays behind
+        start.Environment["DOTNET_TieredPGO"] = "0";
         using Process format = Process.Start(start)!;
         Task<string> errors = format.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         string told = await format.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken) + await errors;

@@ -21,6 +21,12 @@ internal static class Peer
             RedirectStandardInput = true,
         };
         InstanceProcess.HideCredentials(start);
+        if (program == "dotnet")
+        {
+            // The compiler is faster when the runtime does not profile it.
+            start.Environment["DOTNET_TieredPGO"] = "0";
+        }
+
         foreach ((string name, string value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;
