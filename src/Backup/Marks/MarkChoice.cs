@@ -239,6 +239,14 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         MarkedPart? back =
             trail.Within.Concat(trail.Beyond).Where(other => other.Home.Lsn > mark.Home.Lsn).Select(Named).OfType<MarkedPart>()
             .FirstOrDefault();
+        if (complete is not null && back is not null && Named(complete)!.Uuid != back.Uuid)
+        {
+            // Two replicasets have had the name. The marks between their times do not mention it.
+            bool isLater = trail.Within.Any(other =>
+                other.Home.Lsn > complete.Home.Lsn && other.Home.Lsn < mark.Home.Lsn && !other.Absent.Contains(replicaset));
+            (complete, back) = isLater ? ((ClusterMark?)null, back) : (complete, (MarkedPart?)null);
+        }
+
         if ((complete is null ? back : Named(complete)) is not { } known)
         {
             leftOut.Add($"all rows of replicaset {replicaset}: it could not be reached, and no mark names its archive");

@@ -50,7 +50,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
     private readonly Dictionary<string, Task> running = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> pausedUntil = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> complained = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (long Incarnation, long Seen)> activations = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (Guid Uuid, long Incarnation, long Seen)> activations = new(StringComparer.Ordinal);
 
     /// <summary>
     /// For a catalog that a new Raft group begins with: terms count anew there, and whoever governed last would be taken for a successor of all who are elected until then.
@@ -183,9 +183,10 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
     {
         foreach (InstanceRow row in model.Instances.Values)
         {
-            if (!activations.TryGetValue(row.Name, out var known) || known.Incarnation != row.TargetState.Incarnation)
+            if (!activations.TryGetValue(row.Name, out var known) || known.Uuid != row.Uuid
+                || known.Incarnation != row.TargetState.Incarnation)
             {
-                activations[row.Name] = (row.TargetState.Incarnation, tools.Time.GetTimestamp());
+                activations[row.Name] = (row.Uuid, row.TargetState.Incarnation, tools.Time.GetTimestamp());
             }
         }
 

@@ -144,7 +144,8 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
 
         ClusterModel model = ClusterModel.From(proven);
         ReignRow? reign = PrimaryOf(model, report);
-        LeaseAnswer lease = reign is null ? default : ledger.Grant(reign.Replicaset, reign.Term, isProved: report.LeaseTerm == reign.Term || reign.Epoch == 1, start);
+        LeaseAnswer lease = reign is null ? default : ledger.Grant(
+            model.Replicasets[reign.Replicaset].Uuid, reign.Term, isProved: report.LeaseTerm == reign.Term || reign.Epoch == 1, start);
         return new HeartbeatAnswer(report.Number, proven.Index, IsSuperseded(model, report), reign?.Term ?? 0, lease);
     }
 
@@ -176,7 +177,10 @@ public sealed class HeartbeatDesk(ICatalog catalog, LeaseLedger ledger, TimeProv
                 seats[report.Name] = seat = new Seat { Report = report, Stream = stream, PromisedSince = now };
             }
 
-            if (seat.IsConnected && report.Incarnation < seat.Report.Incarnation)
+            // Incarnations count anew when another instance takes the name.
+            if (report.Uuid == seat.Report.Uuid
+                ? seat.IsConnected && report.Incarnation < seat.Report.Incarnation
+                : ClusterModel.From(catalog.Image).Instances.GetValueOrDefault(report.Name)?.Uuid != report.Uuid)
             {
                 // an older process under the same name: it is answered, and counts for nothing
                 return;

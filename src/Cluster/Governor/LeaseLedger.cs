@@ -37,7 +37,10 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
     public ClusterTimings Timings => timings;
 
     private readonly Lock gate = new();
-    private readonly Dictionary<string, Account> accounts = new(StringComparer.Ordinal);
+
+    /// <summary>By UUID: a new replicaset may take a removed one's name, and begins with term 1.</summary>
+    private readonly Dictionary<Guid, Account> accounts = [];
+
     private long predecessorsEnd = long.MaxValue;
     private bool isOpen;
 
@@ -77,7 +80,7 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
     /// <param name="term">Of the primary's reign.</param>
     /// <param name="isProved">No predecessor's lease of a lower term can last: the primary has held one of this term, or it is the replicaset's first.</param>
     /// <param name="roundStart">Timestamp before the round began.</param>
-    public LeaseAnswer Grant(string replicaset, long term, bool isProved, long roundStart)
+    public LeaseAnswer Grant(Guid replicaset, long term, bool isProved, long roundStart)
     {
         lock (gate)
         {
@@ -112,7 +115,7 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
     }
 
     /// <summary>Grants nothing on the replicaset from now on.</summary>
-    public void Bar(string replicaset)
+    public void Bar(Guid replicaset)
     {
         lock (gate)
         {
@@ -121,7 +124,7 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
     }
 
     /// <summary>Grants again.</summary>
-    public void Unbar(string replicaset)
+    public void Unbar(Guid replicaset)
     {
         lock (gate)
         {
@@ -130,7 +133,7 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
     }
 
     /// <summary>The primary of this term has promised to answer nothing any more: its lease counts no longer, the next term need not wait for it.</summary>
-    public void GiveUp(string replicaset, long term)
+    public void GiveUp(Guid replicaset, long term)
     {
         lock (gate)
         {
@@ -143,7 +146,7 @@ public sealed class LeaseLedger(ClusterTimings timings, TimeProvider time)
         }
     }
 
-    private Account Of(string replicaset)
+    private Account Of(Guid replicaset)
     {
         if (!accounts.TryGetValue(replicaset, out Account? account))
         {

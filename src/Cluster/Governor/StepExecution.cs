@@ -30,7 +30,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
                 await tools.Voters.SetVotersAsync(voters.Wanted, cancel);
                 return true;
             case GovernorStep.Elect elect:
-                return await ElectAsync(elect, cancel);
+                return await ElectAsync(elect, model.Replicasets[elect.Replicaset].Uuid, cancel);
             case GovernorStep.Switchover switchover:
                 return await SwitchOverAsync(switchover, model, cancel);
             default:
@@ -139,14 +139,15 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
     /// The old primary may hold a lease still, and answer: that ends by itself, as nothing more is granted meanwhile. What it could acknowledge ends with the first fence, as
     /// each member that answers is one that it needs.
     /// </summary>
-    private async ValueTask<bool> ElectAsync(GovernorStep.Elect step, CancellationToken cancel)
+    private async ValueTask<bool> ElectAsync(GovernorStep.Elect step, Guid replicaset, CancellationToken cancel)
     {
-        tools.Ledger.Bar(step.Replicaset);
+        tools.Ledger.Bar(replicaset);
         try
         {
             // prove that this instance still leads before anybody is disturbed, and decide from what holds now
             ClusterModel model = ClusterModel.From(await tools.Catalog.ReadBarrierAsync(cancel));
-            if (!model.Reigns.TryGetValue(step.Replicaset, out ReignRow? reign) || !step.Ask.All(reign.InSync.Contains))
+            if (!model.Reigns.TryGetValue(step.Replicaset, out ReignRow? reign) || !step.Ask.All(reign.InSync.Contains)
+                || model.Replicasets[step.Replicaset].Uuid != replicaset)
             {
                 return false;
             }
@@ -169,7 +170,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
         }
         finally
         {
-            tools.Ledger.Unbar(step.Replicaset);
+            tools.Ledger.Unbar(replicaset);
         }
     }
 
@@ -225,7 +226,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
             position = await tools.Members.HandOverAsync(model.AddressOf(model.Instances[step.From]) ?? "", step.Replicaset, term, governorTerm, limit.Token);
         }
 
-        tools.Ledger.GiveUp(step.Replicaset, reign.Term);
+        tools.Ledger.GiveUp(model.Replicasets[step.Replicaset].Uuid, reign.Term);
 
         // the in-sync set held all that was accepted when the old primary stopped, so any of them may go on
         for (int attempt = 0; attempt < 3; attempt++)

@@ -5,8 +5,9 @@ using Picodata.Storage.Files;
 namespace Picodata.Cluster;
 
 /// <summary>What a copy of a directory holds.</summary>
+/// <param name="Replicaset">Its UUID. A mark may have the name for a replicaset that was removed since.</param>
 /// <param name="SharesRows">It has rows of sharded tables.</param>
-public sealed record CopyEnd(string Replicaset, ReplicaPosition Position, bool SharesRows);
+public sealed record CopyEnd(Guid Replicaset, ReplicaPosition Position, bool SharesRows);
 
 /// <summary>Asks the home for the newest mark that all copies reach. The answer is the mark's row, or nil.</summary>
 /// <param name="Copies">One for each replicaset that holds rows, other than the home.</param>
@@ -18,8 +19,8 @@ public sealed record MarkQuestion(IReadOnlyList<CopyEnd> Copies)
     public bool IsReached(ClusterMark mark) =>
         mark.Absent.Count == 0
         && mark.Parts.All(part => Copies.Any(copy =>
-            copy.Replicaset == part.Replicaset && copy.Position.Term >= part.Place.Term && copy.Position.Lsn >= part.Place.Lsn))
-        && Copies.All(copy => !copy.SharesRows || mark.Parts.Any(part => part.Replicaset == copy.Replicaset));
+            copy.Replicaset == part.Uuid && copy.Position.Term >= part.Place.Term && copy.Position.Lsn >= part.Place.Lsn))
+        && Copies.All(copy => !copy.SharesRows || mark.Parts.Any(part => part.Uuid == copy.Replicaset));
 
     public byte[] Encode()
     {
@@ -28,7 +29,7 @@ public sealed record MarkQuestion(IReadOnlyList<CopyEnd> Copies)
         foreach (CopyEnd copy in Copies)
         {
             writer.WriteArrayHead(4);
-            writer.WriteString(copy.Replicaset);
+            writer.WriteString(copy.Replicaset.ToString("D"));
             writer.WriteInt64(copy.Position.Term);
             writer.WriteInt64(copy.Position.Lsn);
             writer.WriteBoolean(copy.SharesRows);
@@ -44,7 +45,8 @@ public sealed record MarkQuestion(IReadOnlyList<CopyEnd> Copies)
         for (int i = 0; i < copies.Length; i++)
         {
             reader.ReadArrayHead();
-            copies[i] = new CopyEnd(reader.ReadString(), new ReplicaPosition(reader.ReadInt64(), reader.ReadInt64()), reader.ReadBoolean());
+            copies[i] = new CopyEnd(
+                Guid.Parse(reader.ReadString()), new ReplicaPosition(reader.ReadInt64(), reader.ReadInt64()), reader.ReadBoolean());
         }
 
         return new MarkQuestion(copies);

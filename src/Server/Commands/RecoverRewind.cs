@@ -70,15 +70,17 @@ internal sealed class RecoverRewind(PeerReach reach, RecoveryPlan plan, Cancella
         }
     }
 
-    private static string ReplicasetOf(RecoveryVoice holder) => holder.Sight!.Model.FindInstance(holder.Sight.Uuid)!.ReplicasetName;
+    private static InstanceRow RowOf(RecoveryVoice holder) => holder.Sight!.Model.FindInstance(holder.Sight.Uuid)!;
+
+    private static string ReplicasetOf(RecoveryVoice holder) => RowOf(holder).ReplicasetName;
 
     private async Task<RewindPlan> FindMarkAsync(RecoveryVoice home, RecoveryVoice[] holders)
     {
         RecoveryVoice asked = home;
         try
         {
-            var question = new MarkQuestion(
-                [.. plan.Kept.Select(copy => new CopyEnd(ReplicasetOf(copy), copy.Sight!.Position!.Value, copy.Sight.SharesRows == true))]);
+            var question = new MarkQuestion([.. plan.Kept.Select(
+                copy => new CopyEnd(RowOf(copy).ReplicasetUuid, copy.Sight!.Position!.Value, copy.Sight.SharesRows == true))]);
             ReadOnlyMemory<byte> row = await CallAsync(home, MarkQuestion.Procedure, question.Encode());
             if (ClusterMark.Read(SystemSpaces.Schema, row.Span) is not { } mark)
             {

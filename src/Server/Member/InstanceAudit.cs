@@ -126,7 +126,7 @@ internal sealed class InstanceAudit(InstanceContext here, Membership member)
         auditedModel = model;
         foreach (InstanceRow row in model.Instances.Values)
         {
-            InstanceRow? old = before.Instances.GetValueOrDefault(row.Name);
+            InstanceRow? old = before.Instances.GetValueOrDefault(row.Name) is { } named && named.Uuid == row.Uuid ? named : null;
             if (old is null && row.Uuid != member.Self.Uuid)
             {
                 TellMember("join_instance", AuditSeverity.Low, row, $"instance `{row.Name}` has joined the cluster");

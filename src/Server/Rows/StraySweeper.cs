@@ -18,7 +18,7 @@ internal sealed class StraySweeper(InstanceContext here, ICatalog catalog, Coord
     private readonly SemaphoreSlim turn = new(1);
 
     /// <summary>The tables that are done in a term of their owner, so that a retry does not lock them again.</summary>
-    private readonly HashSet<(string Replicaset, long Term, uint SpaceId)> swept = [];
+    private readonly HashSet<(Guid Replicaset, long Term, uint SpaceId)> swept = [];
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -56,7 +56,7 @@ internal sealed class StraySweeper(InstanceContext here, ICatalog catalog, Coord
         {
             if (ClusterModel.From(catalog.Image) is var model && ReplicasetRecovery.HasStrays(model, replicaset))
             {
-                await DeleteAsync(replicaset, model.Reigns[replicaset].Term, cancel);
+                await DeleteAsync(replicaset, model.Replicasets[replicaset].Uuid, model.Reigns[replicaset].Term, cancel);
                 CatalogProposal note = ReplicasetRecovery.NoteSwept(model, replicaset).Build(here.Chance.NextUuid());
                 if (!(await catalog.ProposeAsync(note, cancel)).IsApplied)
                 {
@@ -70,9 +70,9 @@ internal sealed class StraySweeper(InstanceContext here, ICatalog catalog, Coord
         }
     }
 
-    private async Task DeleteAsync(string replicaset, long term, CancellationToken cancel)
+    private async Task DeleteAsync(string replicaset, Guid uuid, long term, CancellationToken cancel)
     {
-        foreach (SpreadTable table in tables().Where(table => !swept.Contains((replicaset, term, table.SpaceId))))
+        foreach (SpreadTable table in tables().Where(table => !swept.Contains((uuid, term, table.SpaceId))))
         {
             // The search that finds nothing waits until the replicas have the deletes.
             while (await coordinator.DeleteStraysAsync(table, replicaset, cancel) is > 0 and var count)
@@ -82,7 +82,7 @@ internal sealed class StraySweeper(InstanceContext here, ICatalog catalog, Coord
                     count, table.Name, replicaset);
             }
 
-            swept.Add((replicaset, term, table.SpaceId));
+            swept.Add((uuid, term, table.SpaceId));
         }
     }
 }

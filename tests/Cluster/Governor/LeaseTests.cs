@@ -9,6 +9,7 @@ namespace Picodata.ClusterUnit;
 public sealed class LeaseTests
 {
     private static readonly ClusterTimings Timings = ClusterTimings.Default;
+    private static readonly Guid Replicaset = ClusterBuilder.Uuid(1);
 
     private readonly SimulatedWorld world = new(1);
     private readonly LeaseLedger ledger;
@@ -20,7 +21,7 @@ public sealed class LeaseTests
         ledger.Open();
     }
 
-    private LeaseAnswer Ask(long term, bool isProved = false) => ledger.Grant("r", term, isProved, world.Time.GetTimestamp());
+    private LeaseAnswer Ask(long term, bool isProved = false) => ledger.Grant(Replicaset, term, isProved, world.Time.GetTimestamp());
 
     private void Pass(TimeSpan span) => world.RunUntil(() => false, span);
 
@@ -53,7 +54,7 @@ public sealed class LeaseTests
     public void A_lease_that_was_given_up_holds_nobody_up()
     {
         Ask(1, isProved: true);
-        ledger.GiveUp("r", 1);
+        ledger.GiveUp(Replicaset, 1);
         Assert.Equal(default, Ask(1));
         Assert.Equal(Timings.LeaseDuration, Ask(2).Span);
     }
@@ -63,7 +64,7 @@ public sealed class LeaseTests
     {
         Ask(1, isProved: true);
         Assert.True(Ask(2).ComeAgainIn > TimeSpan.Zero);
-        ledger.GiveUp("r", 2);
+        ledger.GiveUp(Replicaset, 2);
         Assert.True(Ask(3).ComeAgainIn > TimeSpan.Zero);
     }
 

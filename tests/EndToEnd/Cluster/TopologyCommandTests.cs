@@ -70,6 +70,25 @@ public sealed class TopologyCommandTests : IDisposable
         Assert.Equal(100L, await ScenarioCluster.PatientlyAsync(first, "SELECT count(*) FROM t"));
     }
 
+    [Fact]
+    public async Task A_replicaset_works_under_the_name_of_one_that_was_expelled_in_a_later_term()
+    {
+        const string owners = "SELECT DISTINCT current_replicaset_name FROM _pico_bucket ORDER BY 1";
+        InstanceProcess first = await cluster.StartAsync("i1");
+        await first.ScalarAsync("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 100)");
+        await cluster.StartAsync("old");
+        await cluster.StartAsync("heir", "--replicaset-name", "default_2");
+        await ScenarioCluster.UntilSaysAsync(first, "default_2_2 is the primary", "switchover", "default_2_2");
+        await ScenarioCluster.UntilSaysAsync(first, "instance default_2_1 is expelled", "expel", "default_2_1", "--force");
+        await ScenarioCluster.UntilSaysAsync(first, "instance default_2_2 is expelled", "expel", "default_2_2", "--force");
+
+        await cluster.StartAsync("new");
+        await first.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+
+        await ScenarioCluster.WaitAsync(first, owners, "default_1", "default_2");
+        Assert.Equal(100L, await ScenarioCluster.PatientlyAsync(first, "SELECT count(*) FROM t"));
+    }
+
     /// <summary>Reading a log takes as much memory as its largest transaction.</summary>
     [Fact]
     public async Task A_command_does_not_make_the_instance_read_its_log()
