@@ -451,7 +451,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
 
     private async Task SayFarewellAsync(ConnectionOpening opening, DbException reason)
     {
-        if (IsLeftToResume(reason))
+        bool isLeftToResume = IsLeftToResume(reason);
+        if (isLeftToResume && !service.Options.AreRelaysCurrent())
         {
             return;
         }
@@ -466,7 +467,15 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
                 _writer.Drop();
             }
 
-            _writer.Error(reason, "FATAL");
+            if (isLeftToResume)
+            {
+                SessionNotes.WriteEnd(_writer);
+            }
+            else
+            {
+                _writer.Error(reason, "FATAL");
+            }
+
             using var limit = new CancellationTokenSource(FarewellTime, service.Time);
             await using CancellationTokenRegistration abort = limit.Token.UnsafeRegister(static self => ((PgConnection)self!).Abort(), this);
             await _writer.FlushAsync().ConfigureAwait(false);

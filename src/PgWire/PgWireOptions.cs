@@ -64,4 +64,7 @@ public sealed record PgWireOptions
 
     /// <summary>False while an instance that gets a session's notes may run 0.2.0, which does not keep its idle time.</summary>
     public Func<bool> AreRelaysCurrent { get; init; } = () => false;
+
+    /// <summary>True while this instance hands the role of the primary over. Its sessions are ended then.</summary>
+    public Func<bool> IsSteppingDown { get; init; } = () => false;
 }

@@ -71,6 +71,11 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         await writer.FlushAsync().ConfigureAwait(false);
         while (true)
         {
+            if (RestingNotes is not null && reader.NextType is not (0 or (byte)'X') && connection.MustHold)
+            {
+                await connection.HoldAsync().ConfigureAwait(false);
+            }
+
             if (MayBeDirect)
             {
                 wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);

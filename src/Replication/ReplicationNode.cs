@@ -140,7 +140,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     internal Questions Questions { get; }
 
     /// <summary>A hand-over waits for the replicas, or has ended and waits for the next term. Several may overlap.</summary>
-    private bool HandsOver => Volatile.Read(ref handOvers) > 0 || Volatile.Read(ref handedOverAt) != 0;
+    public bool HandsOver => Volatile.Read(ref handOvers) > 0 || Volatile.Read(ref handedOverAt) != 0;
 
     /// <inheritdoc/>
     public long PromisedTerm => promise.Term;

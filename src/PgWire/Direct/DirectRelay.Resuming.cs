@@ -29,9 +29,18 @@ internal sealed partial class DirectRelay
         }
 
         await InterruptAsync(CancellationToken.None).ConfigureAwait(false);
-        ForgetReplaced(next);
-        (home, resuming) = (next, null);
-        stepping.Release();
+        try
+        {
+            ForgetReplaced(next);
+            UnreadBytes? unread = home.Rest is null ? home.Unread : null;
+            (home, resuming) = (next, null);
+            await (unread is null ? default : next.PassOnAsync(unread.ToArray(), unread.News, cancel)).ConfigureAwait(false);
+        }
+        finally
+        {
+            stepping.Release();
+        }
+
         resumed.SetResult();
         return true;
     }
@@ -51,7 +60,7 @@ internal sealed partial class DirectRelay
         await InterruptAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.Rest is not { MayResume: true } rest || !MayEndWithError)
+            if (home.FinalRest is not { MayResume: true } rest || !MayEndWithError)
             {
                 return null;
             }

@@ -334,13 +334,6 @@ internal sealed partial class DirectRelay(
 
     /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
     /// <param name="reason">As for <see cref="DirectClient.TakeNews"/>.</param>
-    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, HomeReason? reason, CancellationToken cancel)
-    {
-        if (home.Rest is { } rest)
-        {
-            bytes = Client.TakeNews(reason) is { } news ? (byte[])[.. RelayNotes.Write(rest, news), .. bytes.Span] : bytes;
-        }
-
-        await home.SendAsync(bytes, cancel).ConfigureAwait(false);
-    }
+    private ValueTask SendAsync(ReadOnlyMemory<byte> bytes, HomeReason? reason, CancellationToken cancel) =>
+        home.PassOnAsync(bytes, home.Rest is null ? null : Client.TakeNews(reason), cancel);
 }

@@ -24,6 +24,13 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
     /// <summary>Gives a prepared statement of the session; null when its notes have told of none.</summary>
     public Func<string, StatementText?> Find => field ??= name => Messages.Statements.GetValueOrDefault(name);
 
+    /// <summary>What was passed on since the last rest.</summary>
+    public UnreadBytes Unread { get; } = new();
+
+    /// <summary>The rest in which the session has ended, perhaps with <see cref="Unread"/> bytes. Else null.</summary>
+    public SessionRest? FinalRest =>
+        Rest ?? (Messages is { HasEndedAtRest: true, DropsPrompt: false } && Unread.AreKept ? Messages.LastRest : null);
+
     private long PassedOn { get; set; }
 
     /// <summary>Has a session take the place of one that has ended. Null when nobody can.</summary>
@@ -69,10 +76,26 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
         return null;
     }
 
-    public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    /// <summary>Sends bytes of the client.</summary>
+    /// <param name="news">Goes in front of them. Only a session at rest takes any.</param>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask PassOnAsync(ReadOnlyMemory<byte> bytes, SessionNews? news, CancellationToken cancel)
     {
-        PassedOn += bytes.Length;
-        return stream.WriteAsync(bytes, cancel);
+        SessionRest? rest = Rest;
+        if (rest is not null)
+        {
+            Unread.Begin(rest, news);
+        }
+
+        Unread.Add(bytes.Span);
+        try
+        {
+            await SendAsync(news is null ? bytes : (byte[])[.. RelayNotes.Write(rest!, news), .. bytes.Span], cancel).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (PgConnection.IsLoss(lost) && Unread.AreKept && !cancel.IsCancellationRequested)
+        {
+            // The reader of the stream finds its end, and decides whether another session goes on.
+        }
     }
 
     /// <summary>0 when the stream has ended, however.</summary>
@@ -87,6 +110,12 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
         {
             return 0;
         }
+    }
+
+    private ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        PassedOn += bytes.Length;
+        return stream.WriteAsync(bytes, cancel);
     }
 
     /// <summary>False when something else has come. The client gets nothing of it.</summary>

@@ -40,6 +40,12 @@ internal sealed class HomeMessages(PipeWriter toClient)
     /// <summary>The ReadyForQuery messages that have come.</summary>
     public long Rounds { get; private set; }
 
+    /// <summary>True when the session has said that it ends without having read anything since its last note.</summary>
+    public bool HasEndedAtRest { get; private set; }
+
+    /// <summary>True from <see cref="DropPrompt"/> until the session has answered.</summary>
+    public bool DropsPrompt => dropsPrompt;
+
     public bool IsInMessage => rest > 0;
 
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
@@ -107,7 +113,8 @@ internal sealed class HomeMessages(PipeWriter toClient)
             note.Write(piece);
             if (rest == 0)
             {
-                lastRest = SessionNotes.Read(note.WrittenSpan, lastRest, Statements);
+                HasEndedAtRest = SessionNotes.IsEnd(note.WrittenSpan);
+                lastRest = HasEndedAtRest ? lastRest : SessionNotes.Read(note.WrittenSpan, lastRest, Statements);
                 note.ResetWrittenCount();
                 note = note.Capacity > KeptNoteBytes ? new ArrayBufferWriter<byte>() : note;
             }

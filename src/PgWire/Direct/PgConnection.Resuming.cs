@@ -7,6 +7,9 @@ namespace Picodata.PgWire;
 /// <summary>At the home: a session that ends with its primary, and the one that takes its place (docs/internals/direct.md).</summary>
 internal sealed partial class PgConnection
 {
+    /// <summary>A hand-over of the role mostly takes a fraction of this time. One that fails takes longer.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(3), HoldInterval = TimeSpan.FromMilliseconds(10);
+
     private SessionNotes? _notes;
 
     /// <summary>The reason that <see cref="EndWithEngine"/> has given.</summary>
@@ -32,6 +35,23 @@ internal sealed partial class PgConnection
 
     /// <summary>As <see cref="Terminate"/>, for a reason that is not the session's own: it may go on elsewhere.</summary>
     public void EndWithEngine(DbException reason) => Terminate(_engineEnd = reason);
+
+    /// <summary>True while the session could be resumed and its primary is about to step down.</summary>
+    public bool MustHold =>
+        service.Options.IsSteppingDown() && _notes?.ResumableAt == _reader!.Consumed && service.Options.AreRelaysCurrent();
+
+    /// <summary>Waits until the connection is ended, the primary stays, or a cancel comes.</summary>
+    public async Task HoldAsync()
+    {
+        long began = service.Time.GetTimestamp();
+        while (MustHold && !_notes!.Cancelled.IsCompleted && service.Time.GetElapsedTime(began) < LongestHold)
+        {
+            await Task.WhenAny(_notes.Cancelled, Task.Delay(HoldInterval, service.Time)).ConfigureAwait(false);
+        }
+
+        ThrowIfEnding();
+        _notes!.NoteHeld(service.Time.GetElapsedTime(began), _reader!.NextType);
+    }
 
     /// <summary>True when the client is not to hear of this end.</summary>
     private bool IsLeftToResume(DbException reason) => ReferenceEquals(reason, _engineEnd) && _notes?.ResumableAt == _reader!.Consumed;

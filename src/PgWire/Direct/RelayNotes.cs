@@ -32,7 +32,8 @@ internal static class RelayNotes
     }
 
     /// <summary>Tells the session what a message says. Null when it does not have the key.</summary>
-    public static ValueTask? Tell(ISqlSession session, long key, ReadOnlySpan<byte> body)
+    /// <param name="held">How long the message has waited here.</param>
+    public static ValueTask? Tell(ISqlSession session, long key, ReadOnlySpan<byte> body, TimeSpan held = default)
     {
         var message = new MessageParser(body);
         if (body.Length < sizeof(long) || message.Int64() != key)
@@ -45,7 +46,7 @@ internal static class RelayNotes
             return message.IsAtEnd ? ValueTask.CompletedTask : session.Handover!.TakeOverAsync(ReadBlock(ref message));
         }
 
-        TimeSpan attempt = TimeSpan.FromMicroseconds(message.Int64());
+        TimeSpan attempt = TimeSpan.FromMicroseconds(message.Int64()) + held;
         ((uint, long)[] taken, DrawnValue[] pending, BlockState? block) = DirectValues.Unpack(message.Take(message.Int32()));
         List<(string, UntoldStatement)> statements = ReadStatements(ref message);
         string lastText = message.CString();

@@ -14,6 +14,7 @@ namespace Picodata.PgWire;
 /// the oids of its parameters as in Parse, and its shape (int64). A 0 ends them. Texts are UTF-8, whatever the client's encoding is.
 ///
 /// A note without a body says that a cancel has reached the resting session. Release 0.2.0 ignores it.
+/// A note of one byte says that the session ends, and has read nothing since its last note. Release 0.2.0 does not get it.
 /// </summary>
 internal sealed class SessionNotes
 {
@@ -32,6 +33,7 @@ internal sealed class SessionNotes
     private SessionProfile? toldProfile;
     private byte[]? toldCancelKey;
     private SessionState toldState;
+    private TimeSpan held;
 
     /// <summary>Made before the session has prepared anything.</summary>
     public SessionNotes(ISqlSession session, byte[] cancelKey)
@@ -56,6 +58,15 @@ internal sealed class SessionNotes
 
     /// <summary>Returns a value for <see cref="DirectHandover.Key"/>.</summary>
     public static long NewKey() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    public static bool IsEnd(ReadOnlySpan<byte> body) => body.Length == 1;
+
+    public static void WriteEnd(FrameWriter writer)
+    {
+        writer.Begin(Type);
+        writer.Byte(0);
+        writer.End();
+    }
 
     /// <summary>Takes a note's body into what the other instance knows.</summary>
     /// <param name="before">Null for the first note.</param>
@@ -130,7 +141,24 @@ internal sealed class SessionNotes
     public static void EndStatements(FrameWriter writer) => writer.Byte(NoMore);
 
     /// <inheritdoc cref="RelayNotes.Tell"/>
-    public ValueTask? Hear(ReadOnlySpan<byte> body) => RelayNotes.Tell(session, key, body);
+    public ValueTask? Hear(ReadOnlySpan<byte> body)
+    {
+        (TimeSpan waited, held) = (held, default);
+        return RelayNotes.Tell(session, key, body, waited);
+    }
+
+    /// <summary>The next message has waited for so long. A cancel from that time applies to its statement.</summary>
+    public void NoteHeld(TimeSpan time, byte nextType)
+    {
+        if (nextType == Type)
+        {
+            held = time;
+        }
+        else
+        {
+            session.Handover?.NoteAttempt(time, "");
+        }
+    }
 
     /// <summary>Tells of a cancel that has reached the resting session, if one has.</summary>
     public void WriteCancel(FrameWriter writer)

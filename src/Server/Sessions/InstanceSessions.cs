@@ -18,6 +18,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
             Gate = here.Gate,
             TraceRatio = here.Config.TraceRatio,
             AreRelaysCurrent = member.AllKnowClusterRestores,
+            IsSteppingDown = () => rows.Data?.Node is { HandsOver: true } or { Role: not ReplicationRole.Primary },
         },
         here.Time, here.Loggers.CreateLogger("PgProto"));
 
