@@ -201,14 +201,39 @@ internal static class DropDdl
     {
         StackGuard.Check();
         string what = ordinal is { } column ? $"column {relation.Columns[column].Name} of {kind} {relation.Name}" : $"{kind} {relation.Name}";
-        foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
+        if (!isCascade)
+        {
+            RefuseDependents(what, DependentsOf(context, relation, ordinal));
+        }
+
+        foreach (ViewDef view in isCascade ? ViewDdl.Using(context, relation, ordinal) : [])
         {
             AskForDependent(context, view, what, isCascade);
             DropView(context, view, true);
         }
 
-        PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
-        TriggerDdl.DropDependents(context, relation, isCascade, what, ordinal);
+        PolicyDdl.DropDependents(context, relation, ordinal);
+        TriggerDdl.DropDependents(context, relation, ordinal);
+    }
+
+    /// <summary>Names what <see cref="DropDependents"/> would drop first.</summary>
+    public static IEnumerable<string> DependentsOf(DdlContext context, Relation relation, int? ordinal) =>
+    [
+        .. ViewDdl.Using(context, relation, ordinal).Select(view => $"{view.Word} {view.Name}"),
+        .. PolicyDdl.DependentsOf(context, relation, ordinal),
+        .. TriggerDdl.DependentsOf(context, relation, ordinal).Select(dependent => dependent.What),
+    ];
+
+    /// <summary>2BP01 unless there are none. The hint proposes CASCADE, so the detail lists what that would take.</summary>
+    /// <param name="needed">What they depend on, when that is not what is dropped.</param>
+    public static void RefuseDependents(string what, IEnumerable<string> dependents, string? needed = null)
+    {
+        const int mostListed = 100;
+        if (dependents.Distinct().Select(dependent => $"{dependent} depends on {needed ?? what}").ToArray() is [_, ..] lines)
+        {
+            string rest = lines.Length > mostListed ? $"\nand {lines.Length - mostListed} other objects" : "";
+            throw Depends(what, string.Join('\n', lines.Take(mostListed)) + rest);
+        }
     }
 
     /// <summary>Tells the client that a view goes with a dropped object; 2BP01 without CASCADE.</summary>

@@ -24,7 +24,8 @@ internal static class KeyDependents
     {
         RequireNoneWaiting(context, table, "DROP TABLE");
         DropOwn(context, table, _ => true);
-        DropReferring(context, table, _ => true, isCascade, $"table {table.Name}");
+        DropReferring(
+            context, table, _ => true, isCascade, $"table {table.Name}", others: () => DropDdl.DependentsOf(context, table, ordinal: null));
     }
 
     /// <summary>The same for a partition, on which all keys that refer to its root depend.</summary>
@@ -38,7 +39,9 @@ internal static class KeyDependents
     public static void DropOfColumn(DdlContext context, TableDef table, int ordinal, bool isCascade)
     {
         DropOwn(context, table, key => key.Columns.Contains(ordinal));
-        DropReferring(context, table, key => key.IndexIn(table)?.Ordinals.Contains(ordinal) == true, isCascade, $"column {table.Columns[ordinal].Name} of table {table.Name}");
+        DropReferring(
+            context, table, key => key.IndexIn(table)?.Ordinals.Contains(ordinal) == true, isCascade,
+            $"column {table.Columns[ordinal].Name} of table {table.Name}", others: () => DropDdl.DependentsOf(context, table, ordinal));
     }
 
     /// <summary>The same for an index, or the constraint that it stands for.</summary>
@@ -96,13 +99,16 @@ internal static class KeyDependents
     }
 
     /// <param name="needed">What the keys rest on, when that is not what is dropped.</param>
-    private static void DropReferring(DdlContext context, TableDef table, Func<ForeignKey, bool> isConcerned, bool isCascade, string what, string? needed = null)
+    /// <param name="others">Names the other dependents, for the refusal.</param>
+    private static void DropReferring(
+        DdlContext context, TableDef table, Func<ForeignKey, bool> isConcerned, bool isCascade, string what, string? needed = null,
+        Func<IEnumerable<string>>? others = null)
     {
         Lock(context, table);
         ForeignKey[] keys = [.. Now(context, table).ReferringKeys.Where(isConcerned)];
         if (keys.Length > 0 && !isCascade)
         {
-            throw DropDdl.Depends(what, string.Join('\n', keys.Select(key => $"{Describe(key)} depends on {needed ?? what}")));
+            DropDdl.RefuseDependents(what, keys.Select(Describe).Concat(others?.Invoke() ?? []), needed);
         }
 
         foreach (ForeignKey key in keys)

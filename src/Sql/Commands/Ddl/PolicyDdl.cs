@@ -85,18 +85,15 @@ internal static class PolicyDdl
 
     // ---- what policies read is changed
 
-    /// <summary>A relation goes, or a column of it: with CASCADE policies go with it that read it, else 2BP01.</summary>
-    public static void DropDependents(DdlContext context, Relation relation, bool isCascade, string what, int? ordinal)
+    /// <summary>Names the policies that read a relation, or one column of it.</summary>
+    public static IEnumerable<string> DependentsOf(DdlContext context, Relation relation, int? ordinal) =>
+        Using(context, relation, ordinal).Select(one => $"policy {one.Policy.Name} on table {one.Table.Name}");
+
+    /// <summary>Drops these policies.</summary>
+    public static void DropDependents(DdlContext context, Relation relation, int? ordinal)
     {
         foreach ((TableDef table, PolicyDef policy) in Using(context, relation, ordinal))
         {
-            if (!isCascade)
-            {
-                throw new DbException(
-                    SqlStates.DependentObjectsStillExist, $"cannot drop {what} because other objects depend on it", $"policy {policy.Name} on table {table.Name} depends on {what}",
-                    "Use DROP ... CASCADE to drop the dependent objects too.");
-            }
-
             context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to policy {policy.Name} on table {table.Name}");
             Drop(context, (TableDef)context.Catalog.FindRelation(table.Oid)!, policy);
             context.Reload();

@@ -148,12 +148,12 @@ internal static class TriggerDdl
 
     // ---- the table is changed
 
-    /// <summary>A relation goes with its triggers. With CASCADE so do the functions of its row type, or the triggers that name a column which goes; else 2BP01.</summary>
-    public static void DropDependents(DdlContext context, Relation relation, bool isCascade, string what, int? ordinal)
+    /// <summary>Drops what <see cref="DependentsOf"/> lists, and the triggers of a relation that goes as a whole.</summary>
+    public static void DropDependents(DdlContext context, Relation relation, int? ordinal)
     {
-        while (Dependents().FirstOrDefault() is { Drop: not null } first)
+        while (DependentsOf(context, relation, ordinal).FirstOrDefault() is { Drop: not null } first)
         {
-            context.Notice(SqlStates.SuccessfulCompletion, isCascade ? $"drop cascades to {first.What}" : throw DropDdl.Depends(what, $"{first.What} depends on {what}"));
+            context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to {first.What}");
             first.Drop();
             context.Reload();
         }
@@ -162,11 +162,13 @@ internal static class TriggerDdl
         {
             context.Writer.Delete(SystemSpaces.Schema, trigger.Key);
         }
+    }
 
-        IEnumerable<(string What, Action Drop)> Dependents() => ordinal is { } column
+    /// <summary>The functions of a relation's row type, or the triggers that name one of its columns.</summary>
+    public static IEnumerable<(string What, Action Drop)> DependentsOf(DdlContext context, Relation relation, int? ordinal) =>
+        ordinal is { } column
             ? Using(context, relation, column).Select(trigger => (Describe(context.Catalog, trigger), (Action)(() => Delete(context, trigger))))
             : FunctionChanges.OfType(context, CompositeType.RowTypeOf(relation));
-    }
 
     /// <summary>0A000 when a trigger names a column whose type is to be another one.</summary>
     public static void CheckType(DdlContext context, TableDef table, int ordinal)
