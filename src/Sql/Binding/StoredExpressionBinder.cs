@@ -30,6 +30,12 @@ internal static class StoredExpressionBinder
         // A DDL statement may have found the type before it reloaded the catalog.
         type = type is { IsUserDefined: true } ? context.Catalog.FindType(type.Oid) ?? type : type;
         BoundExpression bound = ExpressionBinder.Bind(expression, frame);
+        if (column is not null && modifier >= 0 && bound.Type == SqlType.Unknown && type != SqlType.Interval)
+        {
+            // The length of a default is checked when a row takes it. A statement binds all defaults of its table.
+            bound = Coercion.To(context, bound, type!, -1, CastContext.Assignment, expression.Position);
+        }
+
         return type is null ? Coercion.ResolveUnknown(context, bound)
             : column is null ? Coercion.To(context, bound, type, modifier, CastContext.Assignment, expression.Position)
             : Coercion.ToStored(

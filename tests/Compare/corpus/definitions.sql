@@ -147,3 +147,10 @@ alter table d_counted drop n;
 insert into d_part values (1) returning *, to_regclass('d_counted_n_seq');
 drop table d_counted;
 select quote_ident('no$'), format('%I', 'a$1');
+
+-- a default that is too long fails only the rows that take it
+create table d_long (id int primary key, c varchar(2) default 'abcdef', p char(3) default 'a', n numeric(3, 1) default '1.26', i interval minute default '2', b bit(2) default '1');
+insert into d_long (id, c, b) values (1, 'a', '11') returning *;
+insert into d_long (id, b) values (2, '11');
+insert into d_long (id, c) values (3, 'a');
+drop table d_long;
