@@ -59,3 +59,7 @@ create table pr_empty (a int);
 select * from pr_empty where {{1 / 0 = 1|1 = 0|1 = 1 and a = 5}};
 create view pr_failing as select * from pr_empty where 1 / 0 = 1;
 drop table pr_empty cascade;
+create table pr_checked (id int primary key, price int check (price > 0), qty int check (qty < price), check (qty > 0), check (true));
+alter table pr_checked add check (price < 10), add check (id > qty), add more int check (more > 0);
+select conname from pg_constraint where conrelid = 'pr_checked'::regclass order by 1;
+drop table pr_checked;

@@ -93,7 +93,9 @@ internal sealed partial class AlterTable
         {
             if (ColumnNames.In(change.Using!).FirstOrDefault(converted.Contains) is { } column)
             {
-                throw Refusal(SqlStates.FeatureNotSupported, column, "is converted before another USING reads it, which is not supported", "use two statements");
+                throw Refusal(
+                    SqlStates.FeatureNotSupported, column, "is converted before another USING reads it, which is not supported",
+                    "convert it last, or keep its old values in a new column first");
             }
 
             converted.Add(change.Column);

@@ -55,6 +55,7 @@ internal sealed partial class AlterTable
                 break;
             default:
                 TableDef table = context.TableToChange(statement.Name, CommandOf(statement.Actions));
+                statement = statement with { Actions = ActionOrder.Of(table, statement.Actions) };
                 var change = new AlterTable(context, statement.Name, table);
                 change.CheckConversions(statement.Actions);
                 if (!PartitionAlter.TryRun(context, table, statement))
@@ -699,10 +700,11 @@ internal sealed partial class AlterTable
     private void AddCheck(TableCheck check)
     {
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
-        string constraint = check.Name ?? GeneratedNames.Fit(context, table.Name, $"{table.Name}_check");
+        string stem = GeneratedNames.OfCheck(context, table.Name, check.Condition, writtenAt: null);
+        string constraint = check.Name ?? GeneratedNames.Fit(context, table.Name, stem);
         for (int i = 1; extras.Checks.Any(other => other.Name == constraint); i++)
         {
-            constraint = GeneratedNames.Fit(context, table.Name, $"{table.Name}_check{i}");
+            constraint = GeneratedNames.Fit(context, table.Name, $"{stem}{i}");
         }
 
         string text = context.Keep(check.Text);

@@ -258,7 +258,7 @@ internal sealed class CreateTable
                     AddConstraint(new TableUnique([item], unique.Clauses) { Name = constraint.Name });
                     break;
                 case CheckConstraint check:
-                    AddCheck(constraint.Name, check.Text, definition.Name);
+                    AddCheck(constraint.Name, check.Condition, check.Text, definition.Name);
                     break;
                 default:
                     foreignKeys.Add(ForeignKeyDdl.OfColumn(definition.Name, (ReferencesConstraint)constraint));
@@ -281,7 +281,7 @@ internal sealed class CreateTable
                 uniques.Add((constraint.Name, Parts(unique.Columns, columns), unique.Clauses));
                 break;
             case TableCheck check:
-                AddCheck(constraint.Name, check.Text, null);
+                AddCheck(constraint.Name, check.Condition, check.Text, null);
                 break;
             case TableExclusion:
                 // Its expressions are bound against the finished table, so Write adds it.
@@ -322,9 +322,9 @@ internal sealed class CreateTable
         keyClauses = clauses;
     }
 
-    private void AddCheck(string? constraintName, string text, string? column)
+    private void AddCheck(string? constraintName, Expr condition, string text, string? column)
     {
-        string stem = column is null ? $"{name}_check" : $"{name}_{column}_check";
+        string stem = GeneratedNames.OfCheck(context, name, condition, column);
         string free = constraintName ?? GeneratedNames.Fit(context, name, stem);
         for (int i = 1; checks.Exists(check => check.Name == free); i++)
         {

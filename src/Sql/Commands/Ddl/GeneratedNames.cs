@@ -24,4 +24,14 @@ internal static class GeneratedNames
         int forColumns = Math.Min(Encoding.UTF8.GetByteCount(columns), Math.Max(room / 2, room - Encoding.UTF8.GetByteCount(table)));
         return PostgresText.Cut(table, room - forColumns) + separator + PostgresText.Cut(columns, forColumns) + name[last..];
     }
+
+    /// <summary>The name of a check without its number. PostgreSQL puts a column into it when the condition reads no other.</summary>
+    /// <param name="writtenAt">The column in whose definition the check stands, or null.</param>
+    public static string OfCheck(DdlContext context, string table, Expr condition, string? writtenAt)
+    {
+        string? column = !context.Evaluation.Types.Rules.ArePostgres ? writtenAt
+            : ColumnNames.In(condition) is { Count: 1 } read ? read.Single()
+            : null;
+        return column is null ? $"{table}_check" : $"{table}_{column}_check";
+    }
 }
