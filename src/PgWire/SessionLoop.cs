@@ -56,6 +56,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Not null while the client's instance may be running a round for it.</summary>
     private SessionNotes? RestingNotes => _isAtRest ? Notes : null;
 
+    private bool MustHold => RestingNotes is not null && reader.NextType is not (0 or (byte)'X') && connection.MustHold;
+
     private bool MayBeDirect =>
         _isAtRest && _isBetweenRounds && Direct is not null && DirectRound.MayHold(reader.NextType) && Direct.IsSpread;
 
@@ -64,18 +66,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     {
         bool wasWaiting = false;
         session.Enter();
-        reader.Memory = writer.Memory = session.Memory;
-
-        // The first note leaves with the end of the log-in. The client's first statement would otherwise overtake it, and not be direct.
-        BeginRest();
-        await writer.FlushAsync().ConfigureAwait(false);
+        await EndLoginAsync().ConfigureAwait(false);
         while (true)
         {
-            if (RestingNotes is not null && reader.NextType is not (0 or (byte)'X') && connection.MustHold)
-            {
-                await connection.HoldAsync().ConfigureAwait(false);
-            }
-
+            await (MustHold ? connection.HoldAsync() : Task.CompletedTask).ConfigureAwait(false);
             if (MayBeDirect)
             {
                 wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);
@@ -246,6 +240,14 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         await _output.FlushAsync(default).ConfigureAwait(false);
+    }
+
+    /// <summary>The first note leaves with the greeting. A first statement could otherwise overtake it, and not be direct.</summary>
+    private async ValueTask EndLoginAsync()
+    {
+        reader.Memory = writer.Memory = session.Memory;
+        BeginRest();
+        await writer.FlushAsync().ConfigureAwait(false);
     }
 
     private ValueTask ReadyAsync()

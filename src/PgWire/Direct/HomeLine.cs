@@ -27,9 +27,12 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
     /// <summary>What was passed on since the last rest.</summary>
     public UnreadBytes Unread { get; } = new();
 
-    /// <summary>The rest in which the session has ended, perhaps with <see cref="Unread"/> bytes. Else null.</summary>
-    public SessionRest? FinalRest =>
-        Rest ?? (Messages is { HasEndedAtRest: true, DropsPrompt: false } && Unread.AreKept ? Messages.LastRest : null);
+    /// <summary>
+    /// The rest in which the session has ended, perhaps with <see cref="Unread"/> bytes; else null. A later note than
+    /// <see cref="UnreadBytes.Since"/> means that the session has run some of these bytes, so they must not be sent again.
+    /// </summary>
+    public SessionRest? FinalRest => Rest
+        ?? (Messages is { HasEndedAtRest: true, DropsPrompt: false, LastRest: { } last } && last.Read == Unread.Since?.Read ? last : null);
 
     private long PassedOn { get; set; }
 
@@ -92,7 +95,7 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
         {
             await SendAsync(news is null ? bytes : (byte[])[.. RelayNotes.Write(rest!, news), .. bytes.Span], cancel).ConfigureAwait(false);
         }
-        catch (Exception lost) when (PgConnection.IsLoss(lost) && Unread.AreKept && !cancel.IsCancellationRequested)
+        catch (Exception lost) when (PgConnection.IsLoss(lost) && Unread.Since is not null && !cancel.IsCancellationRequested)
         {
             // The reader of the stream finds its end, and decides whether another session goes on.
         }

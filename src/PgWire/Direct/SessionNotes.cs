@@ -150,6 +150,8 @@ internal sealed class SessionNotes
     /// <summary>The next message has waited for so long. A cancel from that time applies to its statement.</summary>
     public void NoteHeld(TimeSpan time, byte nextType)
     {
+        // The client's instance runs no round now, so it need not hear of that cancel.
+        cancelled = Cancelled.IsCompleted ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : cancelled;
         if (nextType == Type)
         {
             held = time;

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Picodata.PgWire;
 
 /// <summary>
-/// What a relay has sent to a session since its last rest. If the session ends without reading any of it, the next session gets it
-/// (docs/internals/direct.md). Used by one thread at a time.
+/// What a relay has sent to a session since it last saw it at rest. If the session ends without reading any of it, the next session
+/// gets it (docs/internals/direct.md). Used by one thread at a time.
 /// </summary>
 internal sealed class UnreadBytes
 {
@@ -13,8 +13,8 @@ internal sealed class UnreadBytes
 
     private readonly ArrayBufferWriter<byte> kept = new();
 
-    /// <summary>True while all bytes since the rest are kept.</summary>
-    public bool AreKept { get; private set; }
+    /// <summary>The rest that they have ended. Null when they are not all kept.</summary>
+    public SessionRest? Since { get; private set; }
 
     /// <summary>What went in front of them; null for nothing.</summary>
     public SessionNews? News { get; private set; }
@@ -25,12 +25,12 @@ internal sealed class UnreadBytes
     public void Begin(SessionRest rest, SessionNews? news)
     {
         kept.ResetWrittenCount();
-        (AreKept, News) = (rest.MayResume, rest.MayResume ? news : null);
+        (Since, News) = rest.MayResume ? (rest, news) : (null, null);
     }
 
     public void Add(ReadOnlySpan<byte> bytes)
     {
-        AreKept &= kept.WrittenCount + bytes.Length <= MostBytes;
-        kept.Write(AreKept ? bytes : default);
+        Since = kept.WrittenCount + bytes.Length <= MostBytes ? Since : null;
+        kept.Write(Since is null ? default : bytes);
     }
 }

@@ -4,6 +4,7 @@ using Picodata.Peers;
 using Picodata.PgWire;
 using Picodata.Server;
 using Picodata.Sql;
+using Picodata.Unit.PgWire;
 using Picodata.Unit.Sql.Spread;
 using Xunit;
 
@@ -18,7 +19,7 @@ public sealed class SteppingDownTests : IAsyncLifetime, ISessionRouter
 
     private readonly ManualTime clock = new();
     private SpreadPlaces places = null!;
-    private PgConnectionService home = null!;
+    private PgConnectionService home = null!, relay = null!;
     private PgClient client = null!;
     private volatile bool isSteppingDown;
     private string? firstSession;
@@ -30,7 +31,7 @@ public sealed class SteppingDownTests : IAsyncLifetime, ISessionRouter
         var owners = new ScriptedOwners(engine.Direct);
         home = Home(() => isSteppingDown);
         var options = new PgWireOptions { Router = this, Direct = new DirectStatements(owners, new SqlCounters(), engine.Log) };
-        var relay = new PgConnectionService(engine, options, TimeProvider.System, NullLogger.Instance);
+        relay = new PgConnectionService(engine, options, TimeProvider.System, NullLogger.Instance);
         client = await PgClient.BeginAsync(new LocalStream(relay), CancellationToken.None);
         await AskAsync("CREATE TABLE log (tenant text); SET app.tenant = 'a'");
         firstSession = await AskAsync("SELECT pg_backend_pid()");
@@ -117,6 +118,24 @@ public sealed class SteppingDownTests : IAsyncLifetime, ISessionRouter
         Assert.Equal("57P01", Assert.IsType<PgServerException>(closed.InnerException).SqlState);
         using PgClient other = await PgClient.BeginAsync(new LocalStream(home), CancellationToken.None);
         Assert.Equal("0", await other.ScalarAsync("SELECT count(*) FROM log", CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_pipeline_of_which_a_part_has_run_is_not_sent_again()
+    {
+        // The session asks before each of the two statements.
+        int asked = 0;
+        home = Home(() => Interlocked.Increment(ref asked) > 1);
+        await using var stream = new LocalStream(relay);
+        using PgClient second = await PgClient.BeginAsync(stream, CancellationToken.None);
+        byte[] write = new Frames().Message('Q', "INSERT INTO log VALUES ('once')\0"u8.ToArray()).ToArray();
+        await stream.WriteAsync((byte[])[.. write, .. write]);
+        await Poll.UntilAsync(() => clock.Timers > 0, "the second statement is held");
+
+        await StepDownAsync();
+
+        await stream.CopyToAsync(Stream.Null).WaitAsync(Limit);
+        Assert.Equal("1", await AskAsync("SELECT count(*) FROM log"));
     }
 
     private PgConnectionService Home(Func<bool> stepsDown) => new(
