@@ -13,4 +13,7 @@ select ao_after('add unique (id, z), alter z set default 7, add z int', '{{|part
 select ao_after('alter v type int using w, drop w', '{{|partition by range (id)}}');
 select ao_after('alter w set default ''a'', alter w type text', '{{|partition by range (id)}}');
 select ao_after('add constraint k primary key (id, w), drop constraint ao_pkey', '{{|partition by range (id)}}');
+select ao_after('add a int references ao, add b int default 2 check (b > a), add c int', '');
+select ao_after('add check (v > 0), alter v set default 1, drop v, add v bigint', '{{|partition by range (id)}}');
+select ao_after('drop v, add v text default ''a'', alter v set not null', '{{|partition by range (id)}}');
 drop function ao_after;

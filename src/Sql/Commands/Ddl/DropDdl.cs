@@ -205,11 +205,13 @@ internal static class DropDdl
         {
             RefuseDependents(what, DependentsOf(context, relation, ordinal));
         }
-
-        foreach (ViewDef view in isCascade ? ViewDdl.Using(context, relation, ordinal) : [])
+        else
         {
-            AskForDependent(context, view, what, isCascade);
-            DropView(context, view, true);
+            foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
+            {
+                AskForDependent(context, view, what, isCascade);
+                DropView(context, view, true);
+            }
         }
 
         PolicyDdl.DropDependents(context, relation, ordinal);
